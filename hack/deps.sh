@@ -52,17 +52,17 @@ fi
 echo "Installing: $names"
 export DEBIAN_FRONTEND=noninteractive
 
-# FRR, BIRD and Prometheus come as services that start by themselves, and would be routers of
-# this very machine, or watch it. Only their programs are needed, so they must not
-# start now (policy-rc.d, which a machine may have already) nor at boot.
+# These packages come as services that start by themselves, and would serve the network of this
+# machine. Only their programs are needed, so they must not start now (policy-rc.d, which a
+# machine may have already) nor at boot.
 policy=/usr/sbin/policy-rc.d
 services=''
-case " $names " in *' frr '*) services=frr ;; esac
-case " $names " in *' bird2 '*) services="$services bird" ;; esac
-case " $names " in *' prometheus '*) services="$services prometheus" ;; esac
+for name in $names; do
+	case $name in frr | bird2 | prometheus | kea-* | avahi-daemon) services="$services ${name%2}" ;; esac
+done
 if [ -n "$services" ] && [ ! -e $policy ]; then
 	trap 'rm -f $policy' EXIT
-	printf '#!/bin/sh\ncase $1 in frr* | bird* | prometheus*) exit 101 ;; esac\n' >$policy
+	printf '#!/bin/sh\ncase $1 in frr* | bird* | prometheus* | kea* | avahi*) exit 101 ;; esac\n' >$policy
 	chmod 755 $policy
 fi
 keep_off() {
