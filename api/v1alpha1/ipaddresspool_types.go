@@ -36,18 +36,33 @@ type IPAddressPool struct {
 
 // IPAddressPoolSpec defines the addresses of a pool and which Services can use
 // them.
+//
+// +kubebuilder:validation:XValidation:rule=`has(self.addresses) || has(self.prefixFrom) || has(self.dhcp)`,message="the pool has no addresses; write addresses, prefixFrom or dhcp",fieldPath=".addresses"
+// +kubebuilder:validation:XValidation:rule=`!has(self.dhcp) || !has(self.addresses) && !(has(self.avoidBuggyIPs) && self.avoidBuggyIPs)`,message="the DHCP server chooses the addresses; remove addresses and avoidBuggyIPs, or dhcp",fieldPath=".dhcp"
+// +kubebuilder:validation:XValidation:rule=`!has(self.excludes) || has(self.addresses)`,message="excludes applies only to addresses; remove it",fieldPath=".excludes"
 type IPAddressPoolSpec struct {
 	// addresses are the pool's addresses, IPv4, IPv6 or both: networks in CIDR
 	// notation, or the first and the last address with a dash between them.
 	// Example: ["192.0.2.0/28", "192.0.2.100-192.0.2.120", "2001:db8:0:1::/64"].
 	// If you remove an address that a Service uses, the Service keeps it, and
-	// status.retiring lists it.
+	// status.retiring lists it. Required unless prefixFrom or dhcp is set.
 	//
-	// +required
+	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=64
-	Addresses []AddressRange `json:"addresses"`
+	Addresses []AddressRange `json:"addresses,omitempty"`
+
+	// prefixFrom adds IPv6 addresses in the prefix that the nodes have from the provider.
+	// When the prefix changes, Services keep the last 64 bits of their addresses.
+	//
+	// +optional
+	PrefixFrom *PrefixFrom `json:"prefixFrom,omitempty"`
+
+	// dhcp leases an address from a DHCP server whenever a Service needs one.
+	//
+	// +optional
+	DHCP *DHCP `json:"dhcp,omitempty"`
 
 	// excludes are addresses in spec.addresses that are never assigned, such as a
 	// router's address, in the same notation. Example: ["192.0.2.1-192.0.2.5"].
@@ -106,6 +121,42 @@ type IPAddressPoolSpec struct {
 	//
 	// +optional
 	ServiceAllocation *ServiceAllocation `json:"serviceAllocation,omitempty"`
+
+	// mdns is which Services get a name in the domain .local by multicast DNS: those
+	// that are Annotated with fairlead.dev/mdns-name, All (by default under their own
+	// names), or None. Default: Annotated.
+	//
+	// +optional
+	MDNS MDNSPolicy `json:"mdns,omitempty"`
+
+	// probe has another node test regularly whether each address is reachable. The result
+	// is the condition fairlead.dev/Reachable of the Service. Default: no probes.
+	//
+	// +optional
+	Probe *Probe `json:"probe,omitempty"`
+}
+
+// MDNSPolicy is which Services get a name by multicast DNS.
+//
+// +kubebuilder:validation:Enum=Annotated;All;None
+type MDNSPolicy string
+
+// The mDNS policies.
+const (
+	MDNSAnnotated MDNSPolicy = "Annotated"
+	MDNSAll       MDNSPolicy = "All"
+	MDNSNone      MDNSPolicy = "None"
+)
+
+// Probe configures the tests of reachability.
+type Probe struct {
+	// periodSeconds is the time between two probes of an address. Default: 30.
+	//
+	// +optional
+	// +kubebuilder:default=30
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=3600
+	PeriodSeconds int32 `json:"periodSeconds,omitempty"`
 }
 
 // SharingPolicy is which Services can share an address.
@@ -205,6 +256,21 @@ type IPAddressPoolStatus struct {
 	// +listMapKey=service
 	// +kubebuilder:validation:MaxItems=1000
 	Retiring []RetiringAddress `json:"retiring,omitempty"`
+
+	// prefixes are the networks that follow from spec.prefixFrom. Addresses are assigned
+	// in the first one.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	Prefixes []PoolPrefix `json:"prefixes,omitempty"`
+
+	// leases are the DHCP leases that speakers hold, or should acquire, for the pool.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=512
+	Leases []PoolLease `json:"leases,omitempty"`
 
 	// conditions has the condition Ready: True if the pool is in effect as written,
 	// otherwise with the reason.

@@ -37,6 +37,10 @@ const (
 	// the Service has no ready endpoint.
 	AnnotationAnnounceWithoutEndpoints = "fairlead.dev/announce-without-endpoints"
 
+	// AnnotationMDNSName publishes the addresses by multicast DNS: "grafana", or
+	// "grafana.local".
+	AnnotationMDNSName = "fairlead.dev/mdns-name"
+
 	// AnnotationAssignment is the controller's record of the addresses that it
 	// assigned to the Service, with their pools and claims, as JSON. The controller
 	// writes it together with status.loadBalancer. Users must not write it: addresses
@@ -89,6 +93,18 @@ const (
 	// ConditionAnnounced says whether the addresses of a Service are announced, and by
 	// which nodes.
 	ConditionAnnounced = "fairlead.dev/Announced"
+
+	// ConditionReachable says whether another node reaches a Service. Only Services of a
+	// pool with spec.probe have it.
+	ConditionReachable = "fairlead.dev/Reachable"
+
+	// ConditionNamePublished says whether the mDNS name of a Service resolves. Only Services
+	// with such a name have it.
+	ConditionNamePublished = "fairlead.dev/NamePublished"
+
+	// ConditionLeased says whether the DHCP leases of a Service are valid. Only Services of
+	// a pool with spec.dhcp have it.
+	ConditionLeased = "fairlead.dev/Leased"
 )
 
 // Condition types of a Speaker other than ConditionReady.
@@ -126,6 +142,7 @@ const (
 	ReasonInvalid            = "Invalid"
 	ReasonOverlap            = "Overlap"
 	ReasonHostAnswersAll     = "HostAnswersAll"
+	ReasonNoPrefix           = "NoPrefix"
 	ReasonDisabled           = "Disabled"
 	ReasonInUse              = "InUse"
 	ReasonPoolNotFound       = "PoolNotFound"
@@ -222,6 +239,9 @@ const (
 	// MaxSpeakerLayer2 limits the addresses in status.layer2 of a Speaker;
 	// status.ownedAddresses counts all.
 	MaxSpeakerLayer2 = 4096
+
+	// MaxSpeakerObservations limits status.observations of a Speaker.
+	MaxSpeakerObservations = 2048
 
 	// MaxSpeakerSessions limits the sessions in status.bgpSessions of a Speaker.
 	MaxSpeakerSessions = 1024

@@ -90,6 +90,14 @@ type SpeakerStatus struct {
 	// +kubebuilder:validation:MaxItems=256
 	Conflicts []SpeakerConflict `json:"conflicts,omitempty"`
 
+	// observations are the results of this speaker's probes, mDNS names and DHCP leases.
+	// At most 2048 are listed: leases first, then failures.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=2048
+	Observations []SpeakerObservation `json:"observations,omitempty"`
+
 	// sessions is the number of established BGP sessions and the number of
 	// configured ones. Example: "2/2".
 	//
@@ -204,6 +212,14 @@ type SpeakerInterface struct {
 	// +kubebuilder:validation:MaxItems=1024
 	Addresses []string `json:"addresses,omitempty"`
 
+	// deprecated are the IPv6 subnets in which all addresses of the interface are
+	// deprecated (RFC 4862, 5.5.4). Example: ["2001:db8::/64"].
+	//
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=1024
+	Deprecated []string `json:"deprecated,omitempty"`
+
 	// onLink are further networks whose hosts are reached directly on the interface:
 	// the node has a route to them without a gateway. Example: ["2001:db8::/64"].
 	//
@@ -312,6 +328,50 @@ type SpeakerAddress struct {
 	//
 	// +optional
 	Term int64 `json:"term,omitempty"`
+}
+
+// SpeakerObservation is the state of an mDNS name if it has a name, of a DHCP lease if it
+// has a clientID, and of a probe otherwise.
+type SpeakerObservation struct {
+	// address is the address that it is about; absent for a lease without one.
+	//
+	// +optional
+	Address string `json:"address,omitempty"`
+
+	// port is the TCP port of the probe; absent if only ARP or NDP is tested.
+	//
+	// +optional
+	Port int32 `json:"port,omitempty"`
+
+	// name is the mDNS name without ".local". Example: "grafana".
+	//
+	// +optional
+	Name string `json:"name,omitempty"`
+
+	// clientID identifies the lease in status.leases of its pool.
+	//
+	// +optional
+	ClientID string `json:"clientID,omitempty"`
+
+	// leased is the address that the DHCP server has leased in place of address.
+	//
+	// +optional
+	Leased string `json:"leased,omitempty"`
+
+	// reason is the result, as in conditions. Example: "Reachable".
+	//
+	// +required
+	Reason string `json:"reason"`
+
+	// message has the details.
+	//
+	// +optional
+	Message string `json:"message,omitempty"`
+
+	// since is when the speaker first had this result.
+	//
+	// +optional
+	Since metav1.MicroTime `json:"since,omitzero"`
 }
 
 // SpeakerConflict is another host, not a node of the cluster, that uses an address of the

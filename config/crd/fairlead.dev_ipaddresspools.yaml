@@ -102,7 +102,7 @@ spec:
                   notation, or the first and the last address with a dash between them.
                   Example: ["192.0.2.0/28", "192.0.2.100-192.0.2.120", "2001:db8:0:1::/64"].
                   If you remove an address that a Service uses, the Service keeps it, and
-                  status.retiring lists it.
+                  status.retiring lists it. Required unless prefixFrom or dhcp is set.
                 items:
                   description: |-
                     AddressRange is a set of addresses of one family: a network in CIDR notation
@@ -210,6 +210,39 @@ spec:
                   avoidBuggyIPs excludes IPv4 addresses that end in .0 or .255, with which
                   some old clients cannot communicate. Default: false.
                 type: boolean
+              dhcp:
+                description: dhcp leases an address from a DHCP server whenever a
+                  Service needs one.
+                properties:
+                  maxLeases:
+                    default: 16
+                    description: |-
+                      maxLeases limits the leases of each family, so that Services cannot use up the
+                      addresses of the DHCP server. Default: 16.
+                    format: int32
+                    maximum: 256
+                    minimum: 1
+                    type: integer
+                  subnets:
+                    description: |-
+                      subnets are the networks in which addresses are leased, one for each family. They
+                      select the interfaces of the nodes, and offers of other addresses are ignored.
+                      Example: ["192.168.1.0/24"].
+                    items:
+                      maxLength: 49
+                      type: string
+                    maxItems: 2
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
+                    x-kubernetes-validations:
+                    - message: a subnet is not in CIDR notation; write one like 192.168.1.0/24
+                      rule: self.all(s, isCIDR(s))
+                    - message: both subnets are of one family; create a pool for each
+                      rule: self.size() < 2 || self[0].contains(':') != self[1].contains(':')
+                required:
+                - subnets
+                type: object
               disabled:
                 description: |-
                   disabled stops new assignments; Services keep the addresses that they have.
@@ -321,6 +354,191 @@ spec:
                 format: int32
                 minimum: 0
                 type: integer
+              mdns:
+                description: |-
+                  mdns is which Services get a name in the domain .local by multicast DNS: those
+                  that are Annotated with fairlead.dev/mdns-name, All (by default under their own
+                  names), or None. Default: Annotated.
+                enum:
+                - Annotated
+                - All
+                - None
+                type: string
+              prefixFrom:
+                description: |-
+                  prefixFrom adds IPv6 addresses in the prefix that the nodes have from the provider.
+                  When the prefix changes, Services keep the last 64 bits of their addresses.
+                properties:
+                  interface:
+                    description: |-
+                      interface is the name, or a pattern for the name, of the interface with the
+                      prefix. Default: the interface of the IPv6 default route.
+                    maxLength: 63
+                    type: string
+                    x-kubernetes-validations:
+                    - messageExpression: '''"'' + self + ''" is not a pattern for
+                        interface names; write a name such as "eth0", or a pattern
+                        with * for any characters, ? for one and [a-z] for one of
+                        a set, such as "en*" or "bond[01]"'''
+                      rule: self.matches(r'^([^ \t\r\n/:\[\]\\@]|\[\^?([A-Za-z0-9_.]|[A-Za-z0-9_.]-[A-Za-z0-9_.])+\])+$')
+                    - messageExpression: '''"'' + self + ''" is longer than the 15
+                        characters that Linux allows; write the name as "ip link"
+                        shows it'''
+                      rule: self.size() <= 15 || self.contains('*') || self.contains('[')
+                  minLength:
+                    description: |-
+                      minLength is the length of the prefix that the provider delegates: so many bits of
+                      the nodes' prefix are kept, and subnetID follows them. Example: 56.
+                    format: int32
+                    maximum: 63
+                    minimum: 48
+                    type: integer
+                  nodeSelector:
+                    description: 'nodeSelector selects the nodes whose prefixes count.
+                      Default: all nodes.'
+                    properties:
+                      matchExpressions:
+                        description: matchExpressions are requirements that the object's
+                          labels must all meet.
+                        items:
+                          description: |-
+                            LabelSelectorRequirement is a requirement on one label. Example: {"key":
+                            "tier", "operator": "In", "values": ["a", "b"]}.
+                          properties:
+                            key:
+                              description: 'key is the label''s name. Example: "kubernetes.io/hostname".'
+                              maxLength: 317
+                              type: string
+                              x-kubernetes-validations:
+                              - messageExpression: '''"'' + self + ''" cannot be the
+                                  name of a label; write one like "tier" or "example.com/tier"'''
+                                rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                            operator:
+                              description: |-
+                                operator is In (the label's value is in values), NotIn (it is not in values,
+                                or the object does not have the label), Exists (the object has the label) or
+                                DoesNotExist (the object does not have the label).
+                              enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                              type: string
+                            values:
+                              description: |-
+                                values are the values for In and NotIn; leave them out with Exists and
+                                DoesNotExist.
+                              items:
+                                description: LabelValue is the value of a label.
+                                maxLength: 63
+                                type: string
+                                x-kubernetes-validations:
+                                - messageExpression: '''"'' + self + ''" cannot be
+                                    the value of a label; write letters, digits, "-",
+                                    "_" and ".", a letter or digit first and last'''
+                                  rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          required:
+                          - key
+                          - operator
+                          type: object
+                          x-kubernetes-validations:
+                          - fieldPath: .values
+                            messageExpression: '''operator '' + (self.operator ==
+                              ''In'' ? ''In'' : ''NotIn'') + '' needs values; write
+                              at least one in values, or operator '' + (self.operator
+                              == ''In'' ? ''Exists'' : ''DoesNotExist'') + '' for
+                              any'''
+                            rule: '!(self.operator in [''In'', ''NotIn'']) || has(self.values)
+                              && self.values.size() > 0'
+                          - fieldPath: .values
+                            messageExpression: '''operator '' + (self.operator ==
+                              ''Exists'' ? ''Exists'' : ''DoesNotExist'') + '' takes
+                              no values; leave values out, or write operator '' +
+                              (self.operator == ''Exists'' ? ''In'' : ''NotIn'')'
+                            rule: '!(self.operator in [''Exists'', ''DoesNotExist''])
+                              || !has(self.values) || self.values.size() == 0'
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      matchLabels:
+                        additionalProperties:
+                          description: LabelValue is the value of a label.
+                          maxLength: 63
+                          type: string
+                          x-kubernetes-validations:
+                          - messageExpression: '''"'' + self + ''" cannot be the value
+                              of a label; write letters, digits, "-", "_" and ".",
+                              a letter or digit first and last'''
+                            rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                        description: |-
+                          matchLabels are labels that the object must have, each with exactly this
+                          value. Example: {"tier": "public"}.
+                        maxProperties: 16
+                        type: object
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    x-kubernetes-validations:
+                    - fieldPath: .matchLabels
+                      message: matchLabels has a key that cannot be the name of a
+                        label; write keys like "tier" or "example.com/tier"
+                      rule: '!has(self.matchLabels) || self.matchLabels.all(k, k.size()
+                        > 0 && k.size() <= 317 && [k.charAt(0), k.charAt(k.size()
+                        - 1)].all(c, (c >= ''a'' && c <= ''z'' || c >= ''A'' && c
+                        <= ''Z'' || c >= ''0'' && c <= ''9'')) && [0, 100, 200, 300].all(h,
+                        h >= k.size() || [0, 1, 2, 3, 4, 5, 6, 7, 8, 9].all(t, h +
+                        10 * t >= k.size() || [0, 1, 2, 3, 4, 5, 6, 7, 8, 9].all(u,
+                        h + 10 * t + u >= k.size() || [k.charAt(h + 10 * t + u)].all(c,
+                        (c >= ''a'' && c <= ''z'' || c >= ''A'' && c <= ''Z'' || c
+                        >= ''0'' && c <= ''9'') || c in [''-'', ''_'', ''.'', ''/''])))))'
+                  range:
+                    description: |-
+                      range has the last 64 bits of the first and of the last address. Example:
+                      "::1000-::1fff".
+                    maxLength: 64
+                    type: string
+                    x-kubernetes-validations:
+                    - messageExpression: '''"'' + self + ''" is not a range of interface
+                        IDs; write the first and the last address without the prefix,
+                        like "::1000-::1fff"'''
+                      rule: self.matches('^:(:[0-9a-fA-F]{1,4}){1,4}-:(:[0-9a-fA-F]{1,4}){1,4}$')
+                  subnetID:
+                    description: |-
+                      subnetID selects another /64 of the delegated prefix than that of the nodes, for
+                      addresses that are advertised by BGP. Example: 16.
+                    format: int32
+                    minimum: 0
+                    type: integer
+                required:
+                - range
+                type: object
+                x-kubernetes-validations:
+                - message: subnetID numbers the networks in a prefix of minLength
+                    bits; write both or neither
+                  rule: has(self.subnetID) == has(self.minLength)
+                - fieldPath: .subnetID
+                  message: a prefix of minLength bits does not have that many networks;
+                    write a lower subnetID
+                  rule: '!has(self.subnetID) || !has(self.minLength) || self.minLength
+                    < 48 || self.minLength > 63 || self.subnetID < [65536, 32768,
+                    16384, 8192, 4096, 2048, 1024, 512, 256, 128, 64, 32, 16, 8, 4,
+                    2][self.minLength - 48]'
+              probe:
+                description: |-
+                  probe has another node test regularly whether each address is reachable. The result
+                  is the condition fairlead.dev/Reachable of the Service. Default: no probes.
+                properties:
+                  periodSeconds:
+                    default: 30
+                    description: 'periodSeconds is the time between two probes of
+                      an address. Default: 30.'
+                    format: int32
+                    maximum: 3600
+                    minimum: 1
+                    type: integer
+                type: object
               serviceAllocation:
                 description: |-
                   serviceAllocation restricts the pool to some Services, and sets its priority
@@ -583,9 +801,19 @@ spec:
                 - Cluster
                 - Never
                 type: string
-            required:
-            - addresses
             type: object
+            x-kubernetes-validations:
+            - fieldPath: .addresses
+              message: the pool has no addresses; write addresses, prefixFrom or dhcp
+              rule: has(self.addresses) || has(self.prefixFrom) || has(self.dhcp)
+            - fieldPath: .dhcp
+              message: the DHCP server chooses the addresses; remove addresses and
+                avoidBuggyIPs, or dhcp
+              rule: '!has(self.dhcp) || !has(self.addresses) && !(has(self.avoidBuggyIPs)
+                && self.avoidBuggyIPs)'
+            - fieldPath: .excludes
+              message: excludes applies only to addresses; remove it
+              rule: '!has(self.excludes) || has(self.addresses)'
           status:
             description: status is the usage of the pool.
             properties:
@@ -675,6 +903,72 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              leases:
+                description: leases are the DHCP leases that speakers hold, or should
+                  acquire, for the pool.
+                items:
+                  description: PoolLease is a DHCP lease of a pool.
+                  properties:
+                    address:
+                      description: address is the leased address; absent until a server
+                        has answered.
+                      type: string
+                    clientID:
+                      description: |-
+                        clientID is the MAC address by which the DHCP server knows the lease, whichever
+                        node holds it. Example: "02:5c:11:9e:40:07".
+                      type: string
+                    family:
+                      description: family is the IP family of the address.
+                      enum:
+                      - IPv4
+                      - IPv6
+                      type: string
+                    releasing:
+                      description: releasing says that the address is not assigned
+                        any more, and is about to be released.
+                      type: boolean
+                    replaces:
+                      description: replaces is the former address, if the server has
+                        changed it.
+                      type: string
+                  required:
+                  - clientID
+                  - family
+                  type: object
+                maxItems: 512
+                type: array
+                x-kubernetes-list-type: atomic
+              prefixes:
+                description: |-
+                  prefixes are the networks that follow from spec.prefixFrom. Addresses are assigned
+                  in the first one.
+                items:
+                  description: PoolPrefix is a network that follows from spec.prefixFrom.
+                  properties:
+                    prefix:
+                      description: 'prefix is the network. Example: "2001:db8:0:1::/64".'
+                      type: string
+                    since:
+                      description: since is when the network entered this state.
+                      format: date-time
+                      type: string
+                    state:
+                      description: |-
+                        state is Preferred if every Service of the pool has an address in the network,
+                        Deprecated while Services keep those that they have, and Expired afterwards.
+                      enum:
+                      - Preferred
+                      - Deprecated
+                      - Expired
+                      type: string
+                  required:
+                  - prefix
+                  - state
+                  type: object
+                maxItems: 8
+                type: array
+                x-kubernetes-list-type: atomic
               ranges:
                 description: |-
                   ranges has the first of spec.addresses in one line, for kubectl get. Example:

@@ -41,6 +41,7 @@ func TestPagesAreUpToDate(t *testing.T) {
 var fine = []string{
 	"Assigned", "Kept", "LowestFree", "FreedLongest", "Named", "Shared", "Claimed", "Announced", "NodeLeaving",
 	"Accepted", "Established", "Announcing", "Stopping", "Valid", "Moving", "Moved", "Healthy", "ChecksPassed", "InSync", "Released", "Retiring", "Bound", "Reserved", "Saved", "OwnerChanged",
+	"Reachable", "Published", "Leased", "NotObserved",
 }
 
 // Every declared reason has one entry in the tables, with a meaning and, unless nothing has to be

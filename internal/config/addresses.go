@@ -97,9 +97,9 @@ func Addresses(s string, most int) ([]netip.Addr, error) {
 	return out, nil
 }
 
-// PoolRanges parses a pool's addresses and subtracts its excludes. The result is sorted and
-// disjoint; adjacent ranges are merged.
-func PoolRanges(addresses, excludes []string) ([]lb.Range, error) {
+// PoolRanges parses a pool's addresses, subtracts its excludes, and adds the dynamic ranges. The result is
+// sorted and disjoint; adjacent ranges are merged.
+func PoolRanges(addresses, excludes []string, dynamic ...lb.Range) ([]lb.Range, error) {
 	var b netipx.IPSetBuilder
 	for i, s := range addresses {
 		r, err := Range(s)
@@ -114,6 +114,9 @@ func PoolRanges(addresses, excludes []string) ([]lb.Range, error) {
 			return nil, fmt.Errorf("spec.excludes[%d]: %w", i, err)
 		}
 		b.RemoveRange(netipx.IPRangeFrom(r.From, r.To))
+	}
+	for _, r := range dynamic {
+		b.AddRange(netipx.IPRangeFrom(r.From, r.To))
 	}
 	set, err := b.IPSet()
 	if err != nil {

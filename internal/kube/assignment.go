@@ -85,6 +85,7 @@ func Assignment(svc *corev1.Service, endpoints []discoveryv1.EndpointSlice, pool
 			out.Grants = append(out.Grants, lb.Grant{Addr: a, Pool: name})
 		}
 	}
+	out.Extras = pools.Extras(&out, OwnExtras(svc))
 	return out
 }
 

@@ -25,7 +25,7 @@ func StatusPatch(before, after *corev1.Service) client.Patch {
 		status["loadBalancer"] = map[string]any{"ingress": after.Status.LoadBalancer.Ingress}
 	}
 	var conditions []any
-	for _, typ := range []string{v1alpha1.ConditionAddressAssigned, v1alpha1.ConditionAnnounced} {
+	for _, typ := range append([]string{v1alpha1.ConditionAddressAssigned}, announcementConditions...) {
 		was, is := meta.FindStatusCondition(before.Status.Conditions, typ), meta.FindStatusCondition(after.Status.Conditions, typ)
 		switch {
 		case equality.Semantic.DeepEqual(was, is):

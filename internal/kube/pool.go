@@ -3,6 +3,7 @@ package kube
 import (
 	"fmt"
 	"net/netip"
+	"time"
 
 	"k8s.io/utils/ptr"
 
@@ -13,7 +14,15 @@ import (
 
 // Pool parses the IPAddressPool. The error names the field.
 func Pool(p *v1alpha1.IPAddressPool) (lb.Pool, error) {
-	ranges, err := config.PoolRanges(texts(p.Spec.Addresses), texts(p.Spec.Excludes))
+	prefixes, inPrefix, err := poolPrefixes(p)
+	if err != nil {
+		return lb.Pool{}, err
+	}
+	dhcp, leased, err := poolLeases(p)
+	if err != nil {
+		return lb.Pool{}, err
+	}
+	ranges, err := config.PoolRanges(texts(p.Spec.Addresses), texts(p.Spec.Excludes), append(inPrefix, leased...)...)
 	if err != nil {
 		return lb.Pool{}, err
 	}
@@ -21,6 +30,9 @@ func Pool(p *v1alpha1.IPAddressPool) (lb.Pool, error) {
 		Name:            p.Name,
 		Created:         p.CreationTimestamp.Time,
 		Ranges:          ranges,
+		Prefixes:        prefixes,
+		DHCP:            dhcp,
+		MDNS:            mdnsPolicies[p.Spec.MDNS],
 		AutoAssign:      ptr.Deref(p.Spec.AutoAssign, true),
 		AvoidBuggyIPs:   p.Spec.AvoidBuggyIPs,
 		Disabled:        p.Spec.Disabled,
@@ -28,6 +40,9 @@ func Pool(p *v1alpha1.IPAddressPool) (lb.Pool, error) {
 		MaxPerNamespace: int(p.Spec.MaxPerNamespace),
 		Sharing:         sharing(p.Spec.Sharing),
 		AddressCount:    int(p.Spec.AddressCount),
+	}
+	if p.Spec.Probe != nil {
+		out.ProbePeriod = time.Duration(p.Spec.Probe.PeriodSeconds) * time.Second
 	}
 	if a := p.Spec.ServiceAllocation; a != nil {
 		out.Priority = int(a.Priority)
@@ -43,6 +58,8 @@ func Pool(p *v1alpha1.IPAddressPool) (lb.Pool, error) {
 	}
 	return out, nil
 }
+
+var mdnsPolicies = map[v1alpha1.MDNSPolicy]lb.MDNS{v1alpha1.MDNSAll: lb.MDNSAll, v1alpha1.MDNSNone: lb.MDNSNone}
 
 func sharing(s v1alpha1.SharingPolicy) lb.Sharing {
 	switch s {

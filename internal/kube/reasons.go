@@ -36,6 +36,13 @@ var ReasonSections = []lb.ReasonSection{
 			Fix:     "find the host by its MAC address and turn off proxy ARP, an NDP proxy or the other load balancer on it, or remove the range that it answers for from spec.addresses",
 		},
 		{
+			Name:    v1alpha1.ReasonNoPrefix,
+			Code:    "FL3020",
+			On:      "IPAddressPool Ready",
+			Meaning: "the nodes have no preferred global IPv6 prefix on the interface of spec.prefixFrom. Services keep their addresses",
+			Fix:     "check spec.prefixFrom, and that the nodes accept router advertisements although they forward (net.ipv6.conf.INTERFACE.accept_ra=2)",
+		},
+		{
 			Name:    v1alpha1.ReasonDisabled,
 			Code:    "FL3004",
 			On:      "IPAddressPool Ready",

@@ -101,11 +101,14 @@ func Request(svc *corev1.Service, namespaceLabels map[string]string) (lb.Request
 	if name, value := annotation(svc, v1alpha1.AnnotationAnnounceWithoutEndpoints); name != "" && value != "true" && value != "false" {
 		return r, fmt.Errorf(`annotation %s: %s is not valid; write "true" or "false"`, name, lb.Quote(value))
 	}
+	if _, err := mdnsName(svc); err != nil {
+		return r, err
+	}
 	return r, checkRecordFits(svc)
 }
 
 // recordSize is the largest size of the record of an assignment (SetRecord), with its key.
-const recordSize = 8 << 10
+const recordSize = 12 << 10
 
 // checkRecordFits returns an error if the API server would refuse the record of an assignment because
 // of the size of all annotations. Without this check the Service would have no condition, and the

@@ -256,6 +256,8 @@ func (r Refusal) Words() string {
 			return fmt.Sprintf("no free %s address (%d in use; nodes, other hosts or other Services have %d)", r.Family, r.Count, r.Blocked)
 		}
 		return fmt.Sprintf("no free %s address (%d in use)", r.Family, r.Count)
+	case ReasonAwaitingLease:
+		return fmt.Sprintf("waits for a DHCP lease of an %s address", r.Family)
 	case ReasonQuota:
 		return fmt.Sprintf("namespace quota reached (maxPerNamespace is %d)", r.Count)
 	case ReasonAddressNotInPool:

@@ -145,11 +145,13 @@ type Assignment struct {
 	Policy  TrafficPolicy
 	Ready   ReadyNodes
 	Always  bool // announced also without ready endpoints
+	Extras  Extras
 }
 
 // Equal reports whether the assignments are the same.
 func (a *Assignment) Equal(o *Assignment) bool {
-	return a.Service == o.Service && a.Created.Equal(o.Created) && a.Policy == o.Policy && a.Always == o.Always && slices.Equal(a.Labels, o.Labels) && slices.Equal(a.Grants, o.Grants) && a.Ready.Equal(o.Ready)
+	return a.Service == o.Service && a.Created.Equal(o.Created) && a.Policy == o.Policy && a.Always == o.Always && a.Extras == o.Extras &&
+		slices.Equal(a.Labels, o.Labels) && slices.Equal(a.Grants, o.Grants) && a.Ready.Equal(o.Ready)
 }
 
 // Weight returns a node's share of the Service's flows of a family: the number of its endpoints that may

@@ -39,6 +39,12 @@ type Pool struct {
 
 	// Ranges are the pool's addresses without the excluded ones, sorted and disjoint.
 	Ranges []Range
+	// Prefixes and DHCP describe those of Ranges that the network provides.
+	Prefixes Prefixes
+	DHCP     DHCP
+
+	MDNS        MDNS
+	ProbePeriod time.Duration // 0 if the addresses are not probed
 
 	AutoAssign      bool // serve Services that do not request the pool
 	AvoidBuggyIPs   bool // assign no IPv4 address that ends in .0 or .255

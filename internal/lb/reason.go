@@ -43,6 +43,7 @@ const (
 	ReasonAddressOfRouter
 	ReasonSubnetAddress
 	ReasonAddressOfService
+	ReasonAwaitingLease
 )
 
 // Why the allocator assigned this address and no other.
@@ -86,6 +87,25 @@ const (
 	ReasonPacketLoss
 	ReasonEndpointsElsewhere
 )
+
+// Results of probes, mDNS names and DHCP leases: the reasons of Observations.
+const (
+	ReasonReachable Reason = iota + 128
+	ReasonNoNeighborReply
+	ReasonConnectionTimedOut
+	ReasonConnectionRefused
+	ReasonPublished
+	ReasonNameInUse
+	ReasonNameNotAllowed
+	ReasonLeased
+	ReasonNoDHCPServer
+	ReasonLeaseLost
+	ReasonSocketFailed
+	ReasonNotObserved
+)
+
+// Failed reports whether the reason needs a fix.
+func (r Reason) Failed() bool { return r.Fix() != "" }
 
 // String returns the name, as in conditions.
 func (r Reason) String() string {

@@ -226,6 +226,12 @@ var reasonTable = []struct {
 			Meaning: "a Service has the address in a field that Fairlead does not assign: clusterIPs, externalIPs, or what another controller wrote",
 			Fix:     "ask for another address, or remove it from the Service that has it",
 		}},
+		{ReasonAwaitingLease, ReasonText{
+			Name:    "AwaitingLease",
+			Code:    "FL1033",
+			Meaning: "the pool waits for a lease from a DHCP server",
+			Fix:     "wait a few seconds, then read the condition Ready of the pool",
+		}},
 	}},
 	{"Why the allocator assigned this address and no other", "the event Assigned of a Service", []reasonEntry{
 		{ReasonKept, ReasonText{
@@ -440,6 +446,72 @@ var reasonTable = []struct {
 			Meaning: "externalTrafficPolicy is Local, and a node that announces the address has no ready endpoint of the Service, as another Service with the same address has its endpoints there",
 			Words:   "it has no ready endpoint of the Service (externalTrafficPolicy: Local)",
 			Fix:     "run pods of all Services with the address on the same nodes, or give the Service an address of its own",
+		}},
+	}},
+	{"Results of probes, mDNS names and DHCP leases", "Service fairlead.dev/Reachable, fairlead.dev/NamePublished, fairlead.dev/Leased", []reasonEntry{
+		{ReasonReachable, ReasonText{
+			Name:    "Reachable",
+			Meaning: "another node reaches the address as a client would",
+		}},
+		{ReasonNoNeighborReply, ReasonText{
+			Name:    "NoNeighborReply",
+			Code:    "FL2101",
+			Meaning: "no node answers ARP or NDP for the address, as seen from another node",
+			Fix:     "check that both nodes are in one VLAN, and that port security, ARP inspection or the hypervisor allows the address",
+		}},
+		{ReasonConnectionTimedOut, ReasonText{
+			Name:    "ConnectionTimedOut",
+			Code:    "FL2102",
+			Meaning: "TCP connections from another node to the address get no answer",
+			Fix:     "check kube-proxy, firewalls and NetworkPolicies on the way to the pods; for BGP also the routes of the router",
+		}},
+		{ReasonConnectionRefused, ReasonText{
+			Name:    "ConnectionRefused",
+			Code:    "FL2103",
+			Meaning: "TCP connections from another node to the address are refused",
+			Fix:     "check that the pods listen on the targetPort of the Service",
+		}},
+		{ReasonPublished, ReasonText{
+			Name:    "Published",
+			Meaning: "the owner of the address answers mDNS queries for the name",
+		}},
+		{ReasonNameInUse, ReasonText{
+			Name:    "NameInUse",
+			Code:    "FL2104",
+			Meaning: "another host, or an older Service, has the mDNS name",
+			Fix:     "set the annotation fairlead.dev/mdns-name to another name, or rename the other host",
+		}},
+		{ReasonNameNotAllowed, ReasonText{
+			Name:    "NameNotAllowed",
+			Code:    "FL2105",
+			Meaning: "spec.mdns of the pool is None",
+			Fix:     "remove the annotation fairlead.dev/mdns-name, or change spec.mdns of the pool",
+		}},
+		{ReasonLeased, ReasonText{
+			Name:    "Leased",
+			Meaning: "a DHCP server has confirmed the lease",
+		}},
+		{ReasonNoDHCPServer, ReasonText{
+			Name:    "NoDHCPServer",
+			Code:    "FL2106",
+			Meaning: "no DHCP server answers",
+			Fix:     "check that the DHCP server runs, has free addresses in spec.dhcp.subnets, and accepts unknown clients",
+		}},
+		{ReasonLeaseLost, ReasonText{
+			Name:    "LeaseLost",
+			Code:    "FL2107",
+			Meaning: "the lease has expired, or the DHCP server has refused it. The address stays announced until a server leases another one",
+			Fix:     "repair the DHCP server, or reserve the address there for the clientID in status.leases of the pool",
+		}},
+		{ReasonSocketFailed, ReasonText{
+			Name:    "SocketFailed",
+			Code:    "FL2108",
+			Meaning: "the speaker cannot send or receive on an interface",
+			Fix:     "read the message: it has the error of the node",
+		}},
+		{ReasonNotObserved, ReasonText{
+			Name:    "NotObserved",
+			Meaning: "no speaker has a result: none has finished yet, the address is not announced, or no node is in a position to test it",
 		}},
 	}},
 }

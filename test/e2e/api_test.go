@@ -81,7 +81,16 @@ type refusal struct {
 // Each case is one mistake, and so must be answered once.
 var refusals = []refusal{
 	// Ranges of addresses.
-	{"IPAddressPool", `addresses: null`, "spec.addresses", "Required value"},
+	{"IPAddressPool", `addresses: null`, "spec.addresses", "the pool has no addresses; write addresses, prefixFrom or dhcp"},
+	{"IPAddressPool", `dhcp: {subnets: ["192.0.2.0/24"]}`, "spec.dhcp", "the DHCP server chooses the addresses"},
+	{"IPAddressPool", `addresses: null, dhcp: {subnets: [eth0]}`, "spec.dhcp.subnets", "not in CIDR notation"},
+	{"IPAddressPool", `addresses: null, dhcp: {subnets: ["192.0.2.0/24", "10.0.0.0/8"]}`, "spec.dhcp.subnets", "both subnets are of one family"},
+	{"IPAddressPool", `addresses: null, dhcp: {subnets: ["192.0.2.0/24"]}, excludes: ["192.0.2.1/32"]`, "spec.excludes", "applies only to addresses"},
+	{"IPAddressPool", `prefixFrom: {range: "2001:db8::1-2001:db8::9"}`, "spec.prefixFrom.range", "is not a range of interface IDs"},
+	{"IPAddressPool", `prefixFrom: {range: "::1-::9", subnetID: 1}`, "spec.prefixFrom", "write both or neither"},
+	{"IPAddressPool", `prefixFrom: {range: "::1-::9", minLength: 56, subnetID: 256}`, "spec.prefixFrom.subnetID", "write a lower subnetID"},
+	{"IPAddressPool", `probe: {periodSeconds: 0}`, "spec.probe.periodSeconds", "greater than or equal to 1"},
+	{"IPAddressPool", `mdns: Always`, "spec.mdns", "Unsupported value"},
 	{"IPAddressPool", `addresses: []`, "spec.addresses", "should have at least 1 items"},
 	{"IPAddressPool", `addresses: ["192.0.2.0/24", "192.0.2.0/24"]`, "spec.addresses[1]", "Duplicate value"},
 	{"IPAddressPool", `addresses: [""]`, "spec.addresses[0]", `"" is neither a network nor a range`},

@@ -3,7 +3,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
-    fairlead.dev/checksum: "4121754f45a4e05dc38f93b30d678b7f728a1ddcfa85aefc8016c98135bfdfec"
+    fairlead.dev/checksum: "113eef3d6b28e51722dda4461994cd560d05d3cb6891c1c0540bc289ec65da24"
     helm.sh/resource-policy: keep
     controller-gen.kubebuilder.io/version: v0.22.0
   name: speakers.fairlead.dev
@@ -359,6 +359,15 @@ spec:
                       maxItems: 1024
                       type: array
                       x-kubernetes-list-type: set
+                    deprecated:
+                      description: |-
+                        deprecated are the IPv6 subnets in which all addresses of the interface are
+                        deprecated (RFC 4862, 5.5.4). Example: ["2001:db8::/64"].
+                      items:
+                        type: string
+                      maxItems: 1024
+                      type: array
+                      x-kubernetes-list-type: set
                     fails:
                       description: |-
                         fails are the IP families for which the speaker could not open the interface;
@@ -497,6 +506,53 @@ spec:
                 items:
                   type: string
                 maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
+              observations:
+                description: |-
+                  observations are the results of this speaker's probes, mDNS names and DHCP leases.
+                  At most 2048 are listed: leases first, then failures.
+                items:
+                  description: |-
+                    SpeakerObservation is the state of an mDNS name if it has a name, of a DHCP lease if it
+                    has a clientID, and of a probe otherwise.
+                  properties:
+                    address:
+                      description: address is the address that it is about; absent
+                        for a lease without one.
+                      type: string
+                    clientID:
+                      description: clientID identifies the lease in status.leases
+                        of its pool.
+                      type: string
+                    leased:
+                      description: leased is the address that the DHCP server has
+                        leased in place of address.
+                      type: string
+                    message:
+                      description: message has the details.
+                      type: string
+                    name:
+                      description: 'name is the mDNS name without ".local". Example:
+                        "grafana".'
+                      type: string
+                    port:
+                      description: port is the TCP port of the probe; absent if only
+                        ARP or NDP is tested.
+                      format: int32
+                      type: integer
+                    reason:
+                      description: 'reason is the result, as in conditions. Example:
+                        "Reachable".'
+                      type: string
+                    since:
+                      description: since is when the speaker first had this result.
+                      format: date-time
+                      type: string
+                  required:
+                  - reason
+                  type: object
+                maxItems: 2048
                 type: array
                 x-kubernetes-list-type: atomic
               ownedAddresses:
