@@ -121,6 +121,7 @@ func (a *Allocator) decide(h *holding, req *lb.Request, now time.Time) (lb.Decis
 // by this decision; they are in room if they fit.
 func (a *Allocator) answer(h *holding, req *lb.Request, room []grant, now time.Time) (d lb.Decision, next []grant) {
 	last := h.extra()
+	a.resolve(req)
 	d.Asked = req.Addresses
 	for _, addr := range req.Addresses {
 		if f := lb.FamilyOf(addr); !slices.Contains(req.Families, f) {
@@ -287,6 +288,9 @@ func (a *Allocator) pick(h *holding, req *lb.Request, f lb.Family, want netip.Ad
 		}
 		refusal.Pool, refusal.Family = p.Name, f
 		refusals = append(refusals, refusal)
+		if refusal.Reason == lb.ReasonAwaitingLease { // the pool comes before the next ones
+			break
+		}
 	}
 	switch {
 	case len(refusals) > 0:
@@ -333,11 +337,14 @@ func (a *Allocator) pickFrom(p *pool, h *holding, req *lb.Request, f lb.Family, 
 	} else if !ok {
 		addr, ok = a.spare(p, f, next)
 	}
+	mayLease := p.DHCP.Room(f) > 0
 	switch {
-	case ok && full: // only then: an address of the other family, decided next, may use up the quota
+	case (ok || mayLease) && full: // only then: an address of the other family, decided next, may use up the quota
 		return no, 0, lb.Refusal{Reason: lb.ReasonQuota, Count: p.MaxPerNamespace}
 	case ok:
 		return addr, why, lb.Refusal{}
+	case mayLease:
+		return no, 0, lb.Refusal{Reason: lb.ReasonAwaitingLease}
 	case refusal != nil:
 		return no, 0, *refusal
 	default:

@@ -39,7 +39,8 @@ func New() *Allocator {
 }
 
 // SetPools replaces the pools. No holder loses an address: an address that its pool no longer has
-// is retiring until it is released. SetPools returns the holders whose address now counts to
+// is retiring until it is released, unless it has a successor. SetPools returns the holders whose
+// address has changed or now counts to
 // another pool, and those who may get another number of addresses. Call Serve afterwards, once the
 // holders with addresses of new pools are restored, and then Allocate for the returned ones.
 func (a *Allocator) SetPools(pools []lb.Pool) []lb.Holder {
@@ -50,7 +51,7 @@ func (a *Allocator) SetPools(pools []lb.Pool) []lb.Holder {
 		if p == nil {
 			p = &pool{}
 		}
-		p.resized = p.AddressCount != spec.AddressCount
+		p.resized = p.AddressCount != spec.AddressCount || !reflect.DeepEqual(p.Prefixes, spec.Prefixes)
 		same := reflect.DeepEqual(p.Pool, spec) && (p.overlaps == "") == (overlaps[spec.Name] == "")
 		p.Pool, p.overlaps = spec, overlaps[spec.Name]
 		if !same {
@@ -64,12 +65,15 @@ func (a *Allocator) SetPools(pools []lb.Pool) []lb.Holder {
 	a.pools = next
 	a.order = slices.SortedFunc(maps.Values(next), preferredTo)
 	a.inEffect = spans(a.order)
-	return a.recount()
+	affected := a.renumber()
+	affected = append(affected, a.recount()...)
+	slices.SortFunc(affected, lb.Holder.Compare)
+	return slices.Compact(affected)
 }
 
 // recount recounts every address. If its pool no longer has the address, it counts to the pool that
 // has it now, as after a pool is split or renamed; if there is none, it is retiring. recount
-// returns the holders of the addresses that moved, and of those in resized pools, sorted.
+// returns the holders of the addresses that moved, and of those in resized pools.
 func (a *Allocator) recount() (moved []lb.Holder) {
 	for _, p := range a.pools {
 		p.resetCounts()
@@ -98,8 +102,7 @@ func (a *Allocator) recount() (moved []lb.Holder) {
 		a.withhold(addr, 1)
 		a.indexNamed(addr)
 	}
-	slices.SortFunc(moved, lb.Holder.Compare)
-	return slices.Compact(moved)
+	return moved
 }
 
 // rightful returns the pool that a granted address counts to.
@@ -126,7 +129,9 @@ func (a *Allocator) Restore(req lb.Request, addrs []netip.Addr, retiring map[net
 	h := a.enter(req.Holder)
 	var had []grant
 	var conflicts []lb.Refusal
+	a.resolve(&req)
 	for _, addr := range addrs {
+		addr = a.current(addr, "")
 		p := a.origin(addr, retiring)
 		if p == nil || has(had, addr) {
 			continue
@@ -220,7 +225,7 @@ func (a *Allocator) Usage(name string) (Usage, bool) {
 	for _, f := range []lb.Family{lb.IPv4, lb.IPv6} {
 		u.Assigned[f], u.Blocked[f] = p.assigned[f], p.withheld[f]
 		if p.free[f] != nil {
-			u.Available[f] = p.free[f].available()
+			u.Available[f] = saturatingAdd(p.free[f].available(), uint64(p.DHCP.Room(f)))
 		}
 	}
 	for addr := range p.retiring {

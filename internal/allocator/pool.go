@@ -17,7 +17,7 @@ type perFamily[T any] [lb.IPv6 + 1]T
 type pool struct {
 	lb.Pool
 	gone     bool
-	resized  bool                // the last edit changed AddressCount
+	resized  bool                // the last edit changed how many addresses its Services have
 	overlaps string              // the older pool that has some of the same addresses, or ""
 	free     perFamily[*freeSet] // nil for a family without ranges, and if the pool overlaps
 	assigned perFamily[int]      // addresses
@@ -53,6 +53,9 @@ func (p *pool) fill(inUse ...iter.Seq[netip.Addr]) {
 	p.free = perFamily[*freeSet]{}
 	if p.overlaps != "" {
 		return
+	}
+	for _, s := range p.DHCP.Subnets {
+		p.free[lb.FamilyOf(s.Addr())] = newFreeSet(p.AvoidBuggyIPs)
 	}
 	for _, r := range p.Ranges {
 		f := lb.FamilyOf(r.From)
@@ -174,16 +177,20 @@ func (p *pool) narrowness() int {
 
 // Overlaps returns the pools that are inactive because an older active pool has some of the same
 // addresses, with the name of that one. A pool that is being deleted counts as the newest, so that
-// a pool can be replaced by one with another name.
+// a pool can be replaced by one with another name. Dynamic pools come next: a router or a DHCP server
+// must not deactivate another pool.
 func Overlaps(pools []lb.Pool) map[string]string {
-	deleting := func(p lb.Pool) int {
-		if p.Deleting {
+	rank := func(p lb.Pool) int {
+		switch {
+		case p.Deleting:
+			return 2
+		case p.Dynamic():
 			return 1
 		}
 		return 0
 	}
 	byAge := slices.SortedFunc(slices.Values(pools), func(x, y lb.Pool) int {
-		return cmp.Or(cmp.Compare(deleting(x), deleting(y)), x.Created.Compare(y.Created), cmp.Compare(x.Name, y.Name))
+		return cmp.Or(cmp.Compare(rank(x), rank(y)), x.Created.Compare(y.Created), cmp.Compare(x.Name, y.Name))
 	})
 	out := map[string]string{}
 	for i, p := range byAge {

@@ -92,7 +92,7 @@ func (a *Allocator) awaited(h *holding) []topic {
 			out = append(out, topic{space: h.space, claim: r.Other})
 		case lb.ReasonQuota:
 			inPool(topic{pool: p, space: h.space})
-		case lb.ReasonExhausted, lb.ReasonAddressInUse,
+		case lb.ReasonExhausted, lb.ReasonAwaitingLease, lb.ReasonAddressInUse,
 			lb.ReasonPortConflict, lb.ReasonKeyDiffers, lb.ReasonSharingNotAllowed, lb.ReasonBackendsDiffer,
 			lb.ReasonAddressOfNode, lb.ReasonAddressOfRouter, lb.ReasonSubnetAddress, lb.ReasonAddressOfService, lb.ReasonConflict:
 			if exact {

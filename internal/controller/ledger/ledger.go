@@ -101,7 +101,7 @@ func (l *Ledger) Decide(svc *corev1.Service, req lb.Request) (d lb.Decision, isU
 			l.fresh[g.Addr] = true
 		}
 	}
-	return d, false
+	return l.alloc.InAllPrefixes(d, had), false
 }
 
 // Peek returns the decision of Decide for a Service that Restore has read, and changes nothing.
@@ -113,7 +113,7 @@ func (l *Ledger) Peek(svc *corev1.Service, req lb.Request) (d lb.Decision, isUnm
 	}
 	d = l.alloc.Peek(req, l.now())
 	d.Conflicts = slices.Concat(l.conflicts[req.Holder], d.Conflicts)
-	return d, false
+	return l.alloc.InAllPrefixes(d, kube.IngressAddresses(svc)), false
 }
 
 // Keep decides about a Service whose request is invalid: it keeps its addresses. isUnmanaged is as
@@ -129,7 +129,7 @@ func (l *Ledger) Keep(svc *corev1.Service, req lb.Request) (d lb.Decision, isUnm
 		l.waiting[req.Holder] = lb.ReasonInvalidRequest
 		return lb.Decision{}, false
 	}
-	return l.decide(req, l.alloc.Keep), false
+	return l.alloc.InAllPrefixes(l.decide(req, l.alloc.Keep), kube.IngressAddresses(svc)), false
 }
 
 // DecideClaim decides about the claim's request. boundTo is the Service that uses its addresses, or
@@ -153,6 +153,11 @@ func (l *Ledger) decide(req lb.Request, answer func(lb.Request, time.Time) (lb.D
 	l.wake(woken)
 	if l.waiting[req.Holder] = d.Reason(); d.Met {
 		delete(l.waiting, req.Holder)
+	}
+	for _, r := range d.Refusals {
+		if r.Reason == lb.ReasonAwaitingLease {
+			l.onUse(r.Pool)
+		}
 	}
 	if !slices.Equal(before, d.Grants) {
 		for _, g := range before {

@@ -48,3 +48,10 @@ func (l *Ledger) Users(pool string) []lb.Holder {
 	defer l.mu.Unlock()
 	return l.alloc.Users(pool)
 }
+
+// Demand returns the demand for DHCP leases of the pool.
+func (l *Ledger) Demand(pool string) allocator.Demand {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.alloc.Demand(pool)
+}
