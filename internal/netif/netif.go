@@ -20,6 +20,8 @@ type Interface struct {
 	// Prefixes are the interface's addresses with the lengths of their subnets, without
 	// link-local ones. A prefix of one address (/32, /128) has no subnet.
 	Prefixes []netip.Prefix `json:"p,omitempty"`
+	// Deprecated are the IPv6 subnets in which all of these addresses are deprecated (RFC 4862, 5.5.4).
+	Deprecated []netip.Prefix `json:"-"`
 	// LinkLocal is the first IPv6 link-local address, from which NDP is sent. It is the zero Addr while
 	// IPv6 is disabled.
 	LinkLocal netip.Addr     `json:"-"`
@@ -56,6 +58,30 @@ func (i Interface) Has(addr netip.Addr) bool {
 	return false
 }
 
+// Overlaps reports whether one of the interface's subnets has addresses of the network.
+func (i Interface) Overlaps(network netip.Prefix) bool {
+	for p := range i.Subnets {
+		if p.Overlaps(network) {
+			return true
+		}
+	}
+	return false
+}
+
+// SourceFor returns the interface's address from which to send to addr: one in the same subnet, else any of
+// its family. It is not valid if there is none.
+func (i Interface) SourceFor(addr netip.Addr) (source netip.Addr) {
+	for _, p := range i.Prefixes {
+		if p.Contains(addr) {
+			return p.Addr()
+		}
+		if !source.IsValid() && p.Addr().Is4() == addr.Is4() {
+			source = p.Addr()
+		}
+	}
+	return source
+}
+
 // Single returns the interface's addresses of the family if the host has no subnet of the
 // family on the interface; nil otherwise.
 func (i Interface) Single(f lb.Family) (out []netip.Addr) {
@@ -83,7 +109,7 @@ func (i Interface) Holds(addr netip.Addr) bool {
 func (i Interface) Equal(o Interface) bool {
 	return i.Name == o.Name && i.Index == o.Index && i.MAC == o.MAC && i.Up == o.Up && i.Internal == o.Internal && i.Silent == o.Silent && i.LinkLocal == o.LinkLocal &&
 		slices.Equal(i.Prefixes, o.Prefixes) && slices.Equal(i.OnLink, o.OnLink) && slices.Equal(i.Uplink, o.Uplink) &&
-		slices.Equal(i.Gateways, o.Gateways) && slices.Equal(i.Fails, o.Fails)
+		slices.Equal(i.Gateways, o.Gateways) && slices.Equal(i.Fails, o.Fails) && slices.Equal(i.Deprecated, o.Deprecated)
 }
 
 // MatchesAny reports whether the interface's name is one of the names or globs

@@ -13,6 +13,8 @@ import (
 	"syscall"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/fairlead-lb/fairlead/internal/lb"
 )
 
 // List returns the interfaces that can announce, sorted by name: those with an Ethernet
@@ -36,7 +38,7 @@ func List() (list []Interface, rest []Address, err error) {
 		}
 		out = append(out, Interface{
 			Name: a.Name, Index: a.Index, MAC: a.HardwareAddr.String(), Prefixes: prefixesOf(a.Index, addrs), Up: isUp(a), Internal: isInternal(a.Name, l.Type(), a.RawFlags),
-			LinkLocal: linkLocalOf(a.Index, addrs),
+			LinkLocal: linkLocalOf(a.Index, addrs), Deprecated: deprecatedOf(a.Index, addrs),
 		})
 	}
 	slices.SortFunc(out, func(x, y Interface) int { return strings.Compare(x.Name, y.Name) })
@@ -235,6 +237,24 @@ func prefixesOf(index int, addrs []netlink.Addr) []netip.Prefix {
 	return slices.Compact(out)
 }
 
+// deprecatedOf returns Interface.Deprecated. One deprecated address is not enough: temporary ones become so daily.
+func deprecatedOf(index int, addrs []netlink.Addr) (out []netip.Prefix) {
+	preferred := map[netip.Prefix]bool{}
+	for _, a := range addrs {
+		if ip, _ := netip.AddrFromSlice(a.IP); a.LinkIndex == index && ip.Unmap().Is6() {
+			subnet := netip.PrefixFrom(ip, lb.SubnetBits).Masked()
+			preferred[subnet] = preferred[subnet] || a.Flags&deprecated == 0
+		}
+	}
+	for subnet, is := range preferred {
+		if !is {
+			out = append(out, subnet)
+		}
+	}
+	slices.SortFunc(out, comparePrefixes)
+	return out
+}
+
 // Flags of addresses (rtnetlink(7)). On an IPv4 address the flag "temporary" means that it is
 // a secondary address of its subnet.
 const (
@@ -319,6 +339,28 @@ func IsLocal(a netip.Addr) bool {
 	}
 	routes, err := h.RouteGet(a.AsSlice())
 	return err == nil && len(routes) > 0 && slices.Contains([]int{syscall.RTN_LOCAL, syscall.RTN_BROADCAST}, routes[0].Type)
+}
+
+// Route is the way of packets to an address through a router.
+type Route struct {
+	Router, Source netip.Addr
+	Index          int // of the interface
+}
+
+// RouteTo returns the kernel's route to the address. ok is false if there is none through a router, as for an
+// address of this host.
+func RouteTo(a netip.Addr) (r Route, ok bool) {
+	h, err := handle()
+	if err != nil {
+		return r, false
+	}
+	routes, err := h.RouteGet(a.AsSlice())
+	if err != nil || len(routes) == 0 {
+		return r, false
+	}
+	router, _ := netip.AddrFromSlice(routes[0].Gw)
+	source, _ := netip.AddrFromSlice(routes[0].Src)
+	return Route{router.Unmap(), source.Unmap(), routes[0].LinkIndex}, router.IsValid() && source.IsValid()
 }
 
 // Gateway returns the IPv4 default gateway of an interface from the kernel's neighbour table. ok
