@@ -16,8 +16,10 @@ const module = "github.com/fairlead-lb/fairlead/"
 var lines = [][]string{
 	{"internal/lb", "internal/linuxtest", "internal/version", "internal/notify", "internal/retry", "internal/treemap"},
 	{"api/v1alpha1", "internal/config", "internal/clockcheck", "internal/allocator", "internal/election", "internal/netif", "internal/bfd/session"},
+	{"internal/rawip", "internal/task"},
+	{"internal/dhcp", "internal/mdns", "internal/probe"},
 	{"internal/kube", "internal/kube/apiconn", "internal/plan", "internal/layer2", "internal/ping", "internal/dataplane", "internal/bfd", "internal/bgp", "internal/members", "internal/metrics", "internal/nodecheck", "internal/dhcpwatch", "internal/savedstate"},
-	{"internal/controller/controllertest", "internal/controller/ledger", "internal/view", "internal/controlplane", "internal/kubeproxy", "internal/mirror", "internal/routing", "internal/speakerstatus"},
+	{"internal/controller/controllertest", "internal/controller/ledger", "internal/view", "internal/controlplane", "internal/extras", "internal/kubeproxy", "internal/mirror", "internal/routing", "internal/speakerstatus"},
 	{
 		"internal/controller/assign", "internal/controller/claims", "internal/controller/gossipkey", "internal/speaker", "internal/controller/eventqueue",
 		"internal/controller/blocked", "internal/controller/peerstatus", "internal/controller/poolstatus", "internal/controller/advertisementstatus", "internal/controller/servicestatus",
@@ -33,11 +35,13 @@ var lines = [][]string{
 
 // onlyIn lists the only packages that may import a library.
 var onlyIn = map[string][]string{
-	"github.com/mdlayher/arp":                        {"internal/layer2"},
+	"github.com/mdlayher/arp":                        {"internal/layer2", "internal/rawip"},
+	"github.com/insomniacslk/dhcp":                   {"internal/dhcp"},
+	"github.com/miekg/dns":                           {"internal/mdns"},
 	"github.com/google/nftables":                     {"internal/dataplane"},
 	"github.com/osrg/gobgp":                          {"internal/bgp"},
-	"github.com/mdlayher/ndp":                        {"internal/bgp", "internal/layer2"},
-	"github.com/mdlayher/packet":                     {"internal/dhcpwatch", "internal/layer2", "internal/ping"},
+	"github.com/mdlayher/ndp":                        {"internal/bgp", "internal/layer2", "internal/rawip"},
+	"github.com/mdlayher/packet":                     {"internal/dhcpwatch", "internal/layer2", "internal/ping", "internal/rawip"},
 	"github.com/hashicorp/memberlist":                {"internal/members"},
 	"github.com/vishvananda/netlink":                 {"internal/netif"},
 	"github.com/prometheus/client_golang/prometheus": {"cmd/controller", "cmd/speaker", "internal/metrics"},
@@ -45,7 +49,7 @@ var onlyIn = map[string][]string{
 	"github.com/robfig/cron":                         {"internal/config"},
 	"go4.org/netipx":                                 {"internal/config"},
 	"github.com/google/btree":                        {"internal/allocator"},
-	"golang.org/x/sys/unix":                          {"internal/bfd", "internal/bgp", "internal/dataplane", "test/bfd", "test/lab"},
+	"golang.org/x/sys/unix":                          {"internal/bfd", "internal/bgp", "internal/dataplane", "internal/mdns", "test/bfd", "test/lab"},
 }
 
 // kubernetes lists the packages that may import Kubernetes types, with the packages below them.
