@@ -68,7 +68,7 @@ func (l leases) forgetOldest() {
 // address is in no pool any more.
 func (l leases) list(pools Pools, now time.Time) (out []lb.Lease) {
 	for a, x := range l {
-		pool, has := pools.Holder(a)
+		pool, has := pools.Unleased(a)
 		if !has || now.Sub(x.seen) >= leaseTimeout {
 			delete(l, a)
 			continue

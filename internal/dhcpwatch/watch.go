@@ -16,8 +16,8 @@ import (
 
 // Pools finds the pool of an address. It must be safe for concurrent use.
 type Pools interface {
-	// Holder returns the name of the pool that contains the address.
-	Holder(netip.Addr) (string, bool)
+	// Unleased returns the name of the pool that contains the address, unless Fairlead itself has leased it.
+	Unleased(netip.Addr) (string, bool)
 }
 
 // Watch receives DHCP messages on the interfaces of the last Follow. Follow and Close must not
@@ -113,7 +113,7 @@ func (w *Watch) receive(l *link, on string) {
 func (w *Watch) recordMessage(m message, on string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if _, has := w.pools.Holder(m.addr); !has && m.addr.IsValid() {
+	if _, has := w.pools.Unleased(m.addr); !has && m.addr.IsValid() {
 		return
 	}
 	if w.leases.record(m, on, time.Now()) {

@@ -23,7 +23,7 @@ import (
 // fakePools holds addresses.
 type fakePools map[netip.Addr]string
 
-func (p fakePools) Holder(a netip.Addr) (string, bool) {
+func (p fakePools) Unleased(a netip.Addr) (string, bool) {
 	name, ok := p[a]
 	return name, ok
 }
