@@ -118,6 +118,16 @@ func Owner(addr netip.Addr, mayStay, choose []string, current Record, load Load)
 	return best(addr, choose, func(node string) int { return load.excess(node, current) })
 }
 
+// First returns the node with the highest score for the address; avoid only if there is no other.
+func First(addr netip.Addr, nodes []string, avoid string) string {
+	return best(addr, nodes, func(node string) int {
+		if node == avoid {
+			return 1
+		}
+		return 0
+	})
+}
+
 // Ranked returns the nodes by their scores for the address, the highest first.
 func Ranked(addr netip.Addr, nodes []string) []string {
 	begun := begin(addr)

@@ -77,7 +77,8 @@ type service struct {
 	created time.Time
 	labels  lb.Labels
 	policy  lb.TrafficPolicy
-	always  bool // as in lb.Assignment
+	always  bool      // as in lb.Assignment
+	extras  lb.Extras // kube.OwnExtras
 	addrs   []netip.Addr
 	pools   []string // of addrs, as recorded when they were assigned; "" if unknown
 }
@@ -138,7 +139,10 @@ func (w *Cluster) setService(svc *corev1.Service, gone bool) bool {
 		delete(w.services, key)
 		return had && w.changes.service(key)
 	}
-	after := service{created: svc.CreationTimestamp.Time, labels: lb.LabelsOf(svc.Labels), policy: kube.TrafficPolicy(svc), always: kube.AlwaysAnnounced(svc), addrs: addrs, pools: make([]string, len(addrs))}
+	after := service{
+		created: svc.CreationTimestamp.Time, labels: lb.LabelsOf(svc.Labels), policy: kube.TrafficPolicy(svc),
+		always: kube.AlwaysAnnounced(svc), extras: kube.OwnExtras(svc), addrs: addrs, pools: make([]string, len(addrs)),
+	}
 	for i, a := range addrs {
 		e, _ := record.Of(a)
 		after.pools[i] = e.Pool
@@ -258,7 +262,7 @@ func (w *Cluster) setNode(n *corev1.Node, gone bool) bool {
 
 func (w *Cluster) setPool(p *v1alpha1.IPAddressPool, gone bool) bool {
 	matters := record(w.pools, p.Name, *p, gone, func(x, y v1alpha1.IPAddressPool) bool {
-		return sameSpec(&x, &y) && maps.Equal(x.Labels, y.Labels) && slices.Equal(x.Status.Retiring, y.Status.Retiring)
+		return kube.PoolVersion(&x) == kube.PoolVersion(&y) && maps.Equal(x.Labels, y.Labels) && slices.Equal(x.Status.Retiring, y.Status.Retiring)
 	})
 	w.changes.pools = w.changes.pools || matters
 	return matters
@@ -402,6 +406,6 @@ func (w *Cluster) assignment(key lb.ServiceKey, svc service) *lb.Assignment {
 			as.Grants = append(as.Grants, lb.Grant{Addr: a, Pool: pool})
 		}
 	}
-	as.Ready = w.readyNodes(key, svc.policy)
+	as.Ready, as.Extras = w.readyNodes(key, svc.policy), w.set.Extras(as, svc.extras)
 	return as
 }

@@ -48,6 +48,13 @@ func stripService(s *corev1.Service) *corev1.Service {
 	if kube.AlwaysAnnounced(s) {
 		metav1.SetMetaDataAnnotation(&out.ObjectMeta, v1alpha1.AnnotationAnnounceWithoutEndpoints, "true")
 	}
+	extras := kube.OwnExtras(s)
+	if extras.Name != "" {
+		metav1.SetMetaDataAnnotation(&out.ObjectMeta, v1alpha1.AnnotationMDNSName, extras.Name)
+	}
+	if extras.Port != 0 && s.Spec.Type == corev1.ServiceTypeLoadBalancer {
+		out.Spec.Ports = []corev1.ServicePort{{Protocol: corev1.ProtocolTCP, Port: int32(extras.Port)}}
+	}
 	for _, i := range s.Status.LoadBalancer.Ingress {
 		out.Status.LoadBalancer.Ingress = append(out.Status.LoadBalancer.Ingress, corev1.LoadBalancerIngress{IP: i.IP})
 	}

@@ -27,6 +27,7 @@ type Planner struct {
 	load      election.Load // as recorded
 	unsettled []*target     // those whose outcome depends on other addresses, and some that are settled by now
 
+	revision      uint64
 	announcements Announcements
 	routes        routes
 	addresses     Addresses
@@ -80,6 +81,7 @@ func (p *Planner) update(s *Snapshot) []*target {
 		}
 	}
 	p.begun, p.version, p.joined, p.saved = true, s.Version, s.Joined, s.Saved
+	p.revision++
 	p.kinds.update(s.versioned())
 	p.bgpKinds = newBGPKinds(s.versioned())
 	p.unpingable = s.unpingable()
@@ -146,6 +148,7 @@ func (p *Planner) elect(s *Snapshot, plan *Plan) {
 
 // decide sets the outcome for a target with this record and elected owner.
 func (p *Planner) decide(s *Snapshot, t *target, record election.Record, elected string) {
+	p.revision++
 	announced := t.reason == lb.ReasonAnnounced
 	t.reason, t.owner = s.outcome(&t.group.Candidates, record, elected)
 	p.updateAddresses(t)
@@ -163,6 +166,7 @@ func (p *Planner) decide(s *Snapshot, t *target, record election.Record, elected
 
 // remove removes the results for a target that no Service has any more.
 func (p *Planner) remove(t *target) {
+	p.revision++
 	p.kinds.move(t, nil)
 	p.routes.set(t, nil)
 	p.setRecord(t, election.Record{})

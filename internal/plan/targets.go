@@ -112,6 +112,7 @@ func (t *target) isCrowded(records map[netip.Addr]election.Record) bool {
 // targets has the assigned addresses.
 type targets struct {
 	assignments Assignments // the Services with the addresses
+	withExtras  Assignments // those of them with a name or probes
 	byAddr      map[netip.Addr]*target
 	ofFamily    [lb.IPv6 + 1]int // number of targets
 }
@@ -210,9 +211,13 @@ func (ts *targets) assign(next Assignments) (changed, removed []*target) {
 	for key := range next.Changed(ts.assignments) {
 		if before, had := ts.assignments.Get(key); had {
 			set(before, nil)
+			ts.withExtras = ts.withExtras.Without(key)
 		}
 		if now, has := next.Get(key); has {
 			set(now, now)
+			if now.Extras != (lb.Extras{}) {
+				ts.withExtras = ts.withExtras.With(key, now)
+			}
 		}
 	}
 	ts.assignments = next

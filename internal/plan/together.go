@@ -44,9 +44,7 @@ func commonNodes(users []*lb.Assignment, f lb.Family) []string {
 	if !slices.ContainsFunc(users, func(as *lb.Assignment) bool { return !slices.Equal(as.Ready.Of(f), nodes) }) {
 		return nodes // the usual case: the same pods
 	}
-	slices.SortFunc(users, func(x, y *lb.Assignment) int {
-		return cmp.Or(x.Created.Compare(y.Created), x.Service.Compare(y.Service))
-	})
+	slices.SortFunc(users, olderFirst)
 	nodes = users[0].Ready.Of(f)
 	for _, as := range users[1:] {
 		both := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return !as.Ready.Has(n, f) })
@@ -55,4 +53,8 @@ func commonNodes(users []*lb.Assignment, f lb.Family) []string {
 		}
 	}
 	return nodes
+}
+
+func olderFirst(x, y *lb.Assignment) int {
+	return cmp.Or(x.Created.Compare(y.Created), x.Service.Compare(y.Service))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/fairlead-lb/fairlead/internal/dataplane"
 	"github.com/fairlead-lb/fairlead/internal/dhcpwatch"
 	"github.com/fairlead-lb/fairlead/internal/election"
+	"github.com/fairlead-lb/fairlead/internal/extras"
 	"github.com/fairlead-lb/fairlead/internal/kube"
 	"github.com/fairlead-lb/fairlead/internal/kube/apiconn"
 	"github.com/fairlead-lb/fairlead/internal/kubeproxy"
@@ -73,6 +74,7 @@ type Deps struct {
 	Ping       Ping
 	Dataplane  Dataplane // nil if it is off
 	DHCP       DHCP
+	Extras     Extras
 	Proxy      Proxy
 	Interfaces Interfaces
 	Kernel     Kernel
@@ -92,6 +94,7 @@ func NewDeps(cfg Config) Deps {
 		Routes:     routing.New(cfg.Routing, cfg.Log),
 		Ping:       ping.New(cfg.Log.WithName("ping")),
 		DHCP:       dhcpwatch.New(cfg.Log.WithName("dhcp")),
+		Extras:     extras.New(),
 		Proxy:      kubeproxy.New(cfg.Bind),
 		Interfaces: interfaces{},
 		Kernel:     kernel{},
@@ -225,6 +228,14 @@ type Dataplane interface {
 type DHCP interface {
 	Changed() <-chan struct{}
 	Follow(interfaces []netif.Interface, pools dhcpwatch.Pools) ([]lb.Lease, error)
+	Close()
+}
+
+// Extras runs probes, mDNS names and DHCP leases; extras.Runner documents the methods.
+type Extras interface {
+	Apply(planned plan.Tasks, interfaces []netif.Interface)
+	Changed() <-chan struct{}
+	Observations() []lb.Observation
 	Close()
 }
 

@@ -79,6 +79,7 @@ func (s *Speaker) stop(ctx context.Context) {
 		s.Dataplane.Close()
 	}
 	s.DHCP.Close()
+	s.Extras.Close()
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	var informed sync.WaitGroup

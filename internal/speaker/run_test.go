@@ -32,6 +32,7 @@ import (
 
 	"github.com/fairlead-lb/fairlead/api/v1alpha1"
 	"github.com/fairlead-lb/fairlead/internal/clockcheck"
+	"github.com/fairlead-lb/fairlead/internal/extras"
 	"github.com/fairlead-lb/fairlead/internal/kube"
 	"github.com/fairlead-lb/fairlead/internal/kube/apiconn"
 	"github.com/fairlead-lb/fairlead/internal/layer2"
@@ -190,7 +191,7 @@ func (c *site) start(node string, changes ...func(*Config)) *running {
 	locked(&c.net.mu, func() int { c.net.layers = append(c.net.layers, r.layer2); return 0 })
 	r.Speaker = New(cfg, Deps{
 		Gossip: gossip, Layer2: r.layer2, Routes: fakeRoutes{host}, Ping: fakePing{host}, DHCP: fakeDHCP{host}, Proxy: fakeProxy{host},
-		Interfaces: fakeInterfaces{host}, Kernel: fakeKernel{host},
+		Extras: extras.New(), Interfaces: fakeInterfaces{host}, Kernel: fakeKernel{host},
 	})
 	ctx, cancel := context.WithCancel(c.t.Context())
 	r.cancel = cancel

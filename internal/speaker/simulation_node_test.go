@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-logr/logr/funcr"
 
+	"github.com/fairlead-lb/fairlead/internal/extras"
 	"github.com/fairlead-lb/fairlead/internal/layer2"
 	"github.com/fairlead-lb/fairlead/internal/lb"
 	"github.com/fairlead-lb/fairlead/internal/members"
@@ -57,7 +58,7 @@ func (s *simulation) start(name string) {
 	mayAnswer := func() bool { return !p.stalls() && !p.isKilled() && r.gossip.Beating() }
 	r.Speaker = New(cfg, Deps{
 		Gossip: &simGossip{Members: r.gossip, process: p, logf: s.logf}, Layer2: &simLayer2{layer2.NewOn(arpNetwork{s.segment, p}, mayAnswer, cfg.Log), r},
-		Routes: fakeRoutes{n.host}, Ping: fakePing{n.host}, DHCP: fakeDHCP{n.host}, Proxy: fakeProxy{n.host}, Interfaces: fakeInterfaces{n.host}, Kernel: fakeKernel{n.host},
+		Routes: fakeRoutes{n.host}, Ping: fakePing{n.host}, DHCP: fakeDHCP{n.host}, Proxy: fakeProxy{n.host}, Extras: extras.New(), Interfaces: fakeInterfaces{n.host}, Kernel: fakeKernel{n.host},
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	r.cancel = cancel

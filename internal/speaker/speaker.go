@@ -68,6 +68,7 @@ type Speaker struct {
 	asking     *time.Timer // has the loop take a turn for witness
 	paths      paths
 	suspects   suspects
+	tasks      tasks
 	macs       nodeMACs
 	take       netip.Addr // to be taken over in this turn at a user's request; not valid if there is none
 }
@@ -174,6 +175,7 @@ func (s *Speaker) loop(ctx, background context.Context) error {
 		case <-s.Gossip.Changed():
 		case <-s.Layer2.Changed():
 		case <-s.DHCP.Changed():
+		case <-s.Extras.Changed():
 		case <-s.Proxy.Changed():
 		case <-s.Routes.Changed():
 		case <-s.Routes.PathsChanged():
@@ -260,7 +262,10 @@ func (s *Speaker) turn() plan.Plan {
 	// 5. Handle packets for what was announced that kube-proxy does not forward.
 	s.handleUnserved(p.Addresses)
 
-	// 6. Report.
+	// 6. Probe, publish names, and hold leases.
+	s.updateTasks(&snapshot)
+
+	// 7. Report.
 	s.ownership.set(inEffect, p.Records, view.Records)
 	s.report(inEffect, p.Announcements, view.Alive, err)
 	s.saveRecords(view)
@@ -526,7 +531,7 @@ func (s *Speaker) report(inEffect []lb.L2Announcement, planned plan.Announcement
 		Endpoint: s.endpointFault(),
 		Moved:    s.mover.result, KubeProxy: s.Proxy.Health(), Sessions: sessionRows(s.Routes.Sessions()),
 		Checked: s.host.checked, Findings: s.health.findings, Clock: s.cfg.Clock.Verdict(),
-		SaveFault: s.health.saving.text,
+		SaveFault: s.health.saving.text, Observations: s.Extras.Observations(),
 	}
 	var announcing error // why a speaker that participates cannot announce
 	switch {

@@ -49,6 +49,7 @@ type Report struct {
 	Planned       treemap.Map[netip.Addr, lb.L2Announcement] // Owned, and those that are not announced yet
 	Ownerships    treemap.Map[netip.Addr, Ownership]         // of Owned
 	Conflicts     []layer2.Conflict
+	Observations  []lb.Observation // the most important first
 	Ready         bool
 	Reason        string
 	Message       string
@@ -280,10 +281,15 @@ func (w *Writer) status(r Report) v1alpha1.SpeakerStatus {
 			Name: i.Name, MAC: i.MAC, Up: i.Up, Internal: i.Internal,
 			Addresses: texts(i.Prefixes), OnLink: texts(i.OnLink[:min(len(i.OnLink), v1alpha1.MaxSpeakerOnLink)]),
 			UplinkFor: families(i.Uplink), Gateways: texts(i.Gateways[:min(len(i.Gateways), v1alpha1.MaxSpeakerGateways)]),
-			Fails: families(i.Fails), Silent: i.Silent,
+			Fails: families(i.Fails), Silent: i.Silent, Deprecated: texts(i.Deprecated),
 		})
 	}
 	s.HostAddresses = r.HostAddresses
+	if w.written != nil && sameSlice(r.Observations, w.written.Observations) {
+		s.Observations = before.Observations
+	} else {
+		s.Observations = r.observations()
+	}
 	if r.ownsSameAs(w.written) {
 		s.Layer2 = before.Layer2 // there may be hundreds
 	} else {
@@ -353,6 +359,13 @@ func (r *Report) layer2() (out []v1alpha1.SpeakerAddress) {
 			Epoch: int64(t.Record.Epoch), Term: int64(t.Record.Term), //nolint:gosec // both are far below 2^63
 			Services: l.names(a.Services), ServiceCount: int32(len(a.Services)), //nolint:gosec // an API server holds fewer
 		})
+	}
+	return out
+}
+
+func (r *Report) observations() (out []v1alpha1.SpeakerObservation) {
+	for i := range min(len(r.Observations), v1alpha1.MaxSpeakerObservations) {
+		out = append(out, kube.SpeakerObservation(&r.Observations[i]))
 	}
 	return out
 }
