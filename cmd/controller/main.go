@@ -152,7 +152,7 @@ func controllers(mgr ctrl.Manager, o options, m *metrics.Controller) []controlle
 // state returns the values of the metrics. A standby has an empty ledger and returns nothing.
 func state(c client.Client, book *ledger.Ledger, reports *servicestatus.Controller) metrics.State {
 	census := book.Census()
-	var s metrics.State
+	s := metrics.State{Conditions: reports.Observed(), Prefixes: map[metrics.Prefixes]int{}}
 	for name, u := range census.Pools {
 		for _, f := range []lb.Family{lb.IPv4, lb.IPv6} {
 			if total := float64(u.Assigned[f]) + float64(u.Available[f]); total > 0 {
@@ -165,6 +165,14 @@ func state(c client.Client, book *ledger.Ledger, reports *servicestatus.Controll
 	}
 	for why, n := range reports.Unannounced() {
 		s.Silent = append(s.Silent, metrics.Why{Reason: why.String(), Count: n})
+	}
+	var pools v1alpha1.IPAddressPoolList
+	if len(census.Pools) > 0 && c.List(context.Background(), &pools, client.UnsafeDisableDeepCopy) == nil {
+		for i := range pools.Items {
+			for _, p := range pools.Items[i].Status.Prefixes {
+				s.Prefixes[metrics.Prefixes{Pool: pools.Items[i].Name, State: string(p.State)}]++
+			}
+		}
 	}
 	var speakers v1alpha1.SpeakerList
 	if len(census.Pools) > 0 && c.List(context.Background(), &speakers, client.UnsafeDisableDeepCopy) == nil {

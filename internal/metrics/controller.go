@@ -19,8 +19,16 @@ type State struct {
 	// Waiting are the Services and IPAddressClaims without an address, Silent the Services
 	// whose address is not announced.
 	Waiting, Silent []Why
-	Speakers        int // number of Speaker objects, one for each node with a speaker
+	Speakers        int               // number of Speaker objects, one for each node with a speaker
+	Conditions      map[Condition]int // number of Services
+	Prefixes        map[Prefixes]int
 }
+
+// Condition is the state of a condition.
+type Condition struct{ Type, Status, Reason string }
+
+// Prefixes stands for the prefixes of a pool that are in one state.
+type Prefixes struct{ Pool, State string }
 
 // Pool has the usage of a pool's addresses of one family.
 type Pool struct {
@@ -60,7 +68,10 @@ func (c *Controller) stateCollector() rowCollector {
 	waiting := d.row(Gauge, "waiting_for_address", "Services or IPAddressClaims without an address, by the reason of their condition.", "kind", "reason")
 	silent := d.row(Gauge, "services_not_announced", "Services whose address is not announced, by the reason of their condition.", "reason")
 	speakers := d.row(Gauge, "speakers", "Number of Speaker objects, one for each node that has or had a speaker.")
-	return rowCollector{rows: []row{assigned, available, waiting, silent, speakers}, collect: func(out chan<- prometheus.Metric) {
+	conditions := d.row(Gauge, "service_conditions",
+		"Services with the condition fairlead.dev/Reachable, fairlead.dev/NamePublished or fairlead.dev/Leased.", "condition", "status", "reason")
+	prefixes := d.row(Gauge, "pool_prefixes", "IPv6 prefixes of a pool with spec.prefixFrom: Preferred, Deprecated or Expired.", "pool", "state")
+	return rowCollector{rows: []row{assigned, available, waiting, silent, speakers, conditions, prefixes}, collect: func(out chan<- prometheus.Metric) {
 		s := c.state.get()
 		for _, p := range s.Pools {
 			assigned.send(out, p.Assigned, p.Name, p.Family)
@@ -71,6 +82,12 @@ func (c *Controller) stateCollector() rowCollector {
 		}
 		for _, w := range s.Silent {
 			silent.send(out, float64(w.Count), w.Reason)
+		}
+		for c, n := range s.Conditions {
+			conditions.send(out, float64(n), c.Type, c.Status, c.Reason)
+		}
+		for p, n := range s.Prefixes {
+			prefixes.send(out, float64(n), p.Pool, p.State)
 		}
 		if s.Speakers > 0 {
 			speakers.send(out, float64(s.Speakers))

@@ -20,10 +20,11 @@ import (
 // concurrent use.
 type Live struct {
 	View
-	members map[string]member  // by node
-	claims  map[string][]Owner // address -> the speakers that report it, the latest owner first
-	peers   kube.Peers
-	kinds   kinds
+	members  map[string]member  // by node
+	claims   map[string][]Owner // address -> the speakers that report it, the latest owner first
+	observed map[lb.Subject][]Observation
+	peers    kube.Peers
+	kinds    kinds
 }
 
 // member has the objects of a node; they are nil where there are none.
@@ -35,14 +36,14 @@ type member struct {
 // Change is what differs after an object changed.
 type Change struct {
 	Node      bool     // something that influences which addresses the node can announce
-	Addresses []string // those whose owner or conflicts with foreign hosts changed
+	Addresses []string // those whose owner, observations or conflicts with foreign hosts changed
 }
 
 // NewLive returns the Live of these objects, which must not be modified afterwards.
 func NewLive(o Objects) *Live {
 	l := &Live{
 		View:    View{Owners: map[string]Owner{}, Conflicts: map[string][]Conflict{}, Up: map[string][]string{}},
-		members: map[string]member{}, claims: map[string][]Owner{},
+		members: map[string]member{}, claims: map[string][]Owner{}, observed: map[lb.Subject][]Observation{},
 	}
 	l.Nodes, l.Speakers, l.Peers = map[string]lb.Node{}, map[string]plan.Speaker{}, map[string][]string{}
 	l.Configure(o)
@@ -106,6 +107,7 @@ func (l *Live) set(name string, m member) Change {
 	is := l.reportOf(name)
 	c := Change{Node: !reflect.DeepEqual(before, l.factsOf(name))}
 	c.Addresses = append(l.replaceClaims(name, was.Layer2, is.Layer2), l.replaceConflicts(name, was.Conflicts, is.Conflicts)...)
+	c.Addresses = append(c.Addresses, l.replaceObservations(name, was.Observations, is.Observations)...)
 	if c.Node {
 		l.kinds.reset()
 	}

@@ -74,7 +74,7 @@ func interfaces(s *v1alpha1.Speaker) (out []netif.Interface) {
 	for _, i := range s.Status.Interfaces {
 		out = append(out, netif.Interface{
 			Name: i.Name, MAC: i.MAC, Up: i.Up, Internal: i.Internal,
-			Prefixes: prefixes(i.Addresses), OnLink: prefixes(i.OnLink),
+			Prefixes: prefixes(i.Addresses), OnLink: prefixes(i.OnLink), Deprecated: prefixes(i.Deprecated),
 			Fails: families(i.Fails), Silent: i.Silent, Uplink: families(i.UplinkFor),
 		})
 	}

@@ -41,6 +41,22 @@ groups:
           description: >-
             Clients outside of the cluster cannot reach them. See the condition fairlead.dev/Announced of the Service, and docs/reasons.md
             for how to fix {{ $labels.reason }}.
+      - alert: FairleadServiceUnreachable
+        expr: sum by (reason) (fairlead_service_conditions{condition="fairlead.dev/Reachable", status="False"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} Services are announced and not reachable: {{ $labels.reason }}"
+          description: >-
+            Probes from another node fail. See the condition fairlead.dev/Reachable of the Service, and docs/reasons.md for how to fix {{ $labels.reason }}.
+      - alert: FairleadLeaseFailing
+        expr: sum by (reason) (fairlead_service_conditions{condition="fairlead.dev/Leased", status="False"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The DHCP leases of {{ $value }} Services are not renewed: {{ $labels.reason }}"
+          description: >-
+            The DHCP server may lease their addresses to other hosts. See the condition fairlead.dev/Leased of the Service, and docs/reasons.md for how to fix {{ $labels.reason }}.
       - alert: FairleadNoCandidate
         expr: sum(fairlead_services_not_announced{reason="NoCandidate"}) > 0
         for: 1m

@@ -64,6 +64,36 @@ tests:
               summary: No node can announce 1 Services
               description: Clients outside of the cluster cannot reach them. The condition fairlead.dev/Announced of the Service has the reason for each node.
 
+  - name: Reachable is False
+    interval: 1m
+    input_series:
+      - {series: 'fairlead_service_conditions{condition="fairlead.dev/Reachable", status="False", reason="ConnectionTimedOut"}', values: '2x20'}
+      - {series: 'fairlead_service_conditions{condition="fairlead.dev/Reachable", status="True", reason="Reachable"}', values: '7x20'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FairleadServiceUnreachable}
+      - eval_time: 10m
+        alertname: FairleadServiceUnreachable
+        exp_alerts:
+          - exp_labels: {severity: critical, reason: ConnectionTimedOut}
+            exp_annotations:
+              summary: "2 Services are announced and not reachable: ConnectionTimedOut"
+              description: Probes from another node fail. See the condition fairlead.dev/Reachable of the Service, and docs/reasons.md for how to fix ConnectionTimedOut.
+
+  - name: Leased is False
+    interval: 1m
+    input_series:
+      - {series: 'fairlead_service_conditions{condition="fairlead.dev/Leased", status="False", reason="LeaseLost"}', values: '2x20'}
+      - {series: 'fairlead_service_conditions{condition="fairlead.dev/Leased", status="True", reason="Leased"}', values: '7x20'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FairleadLeaseFailing}
+      - eval_time: 10m
+        alertname: FairleadLeaseFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, reason: LeaseLost}
+            exp_annotations:
+              summary: "The DHCP leases of 2 Services are not renewed: LeaseLost"
+              description: The DHCP server may lease their addresses to other hosts. See the condition fairlead.dev/Leased of the Service, and docs/reasons.md for how to fix LeaseLost.
+
   - name: a foreign host has an address
     interval: 1m
     input_series:

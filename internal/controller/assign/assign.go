@@ -253,7 +253,7 @@ func (c *Controller) release(ctx context.Context, svc *corev1.Service) error {
 		kube.SetRecord(after, lb.Decision{})
 	}
 	meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha1.ConditionAddressAssigned)
-	meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha1.ConditionAnnounced)
+	kube.RemoveAnnouncement(after)
 	if err := c.write(ctx, svc, after); err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
 // Package poolstatus updates the ledger when IPAddressPools change, and writes their status: the
-// condition Ready, the addresses in use, and those that are retiring.
+// condition Ready, the addresses in use, those that are retiring, and the prefixes and leases.
 package poolstatus
 
 import (
@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
@@ -58,7 +59,8 @@ func (c *Controller) Name() string { return "poolstatus" }
 
 // +kubebuilder:rbac:groups=fairlead.dev,resources=ipaddresspools,verbs=list;watch;patch
 // +kubebuilder:rbac:groups=fairlead.dev,resources=ipaddresspools/status,verbs=patch
-// +kubebuilder:rbac:groups="",resources=services,verbs=list;watch
+// +kubebuilder:rbac:groups="",resources=services;nodes,verbs=list;watch
+// +kubebuilder:rbac:groups=fairlead.dev,resources=speakers,verbs=list;watch
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
 // Register adds the controller to the manager.
@@ -66,6 +68,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	return ctrl.NewControllerManagedBy(mgr).
 		Named(c.Name()).
 		For(&v1alpha1.IPAddressPool{}).
+		Watches(&v1alpha1.Speaker{}, handler.EnqueueRequestsFromMapFunc(c.dynamicPools)).
 		WatchesRawSource(source.Func(c.watchUsage)).
 		WithOptions(controller.Options{RateLimiter: apiconn.RateLimiter()}).
 		Complete(c)
@@ -94,20 +97,35 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, err
 	}
 	usage, invalid, inEffect := c.ledger.Usage(pool.Name)
-	if err := c.updateFinalizer(ctx, &pool, inUse(usage)); err != nil {
+	if err := c.updateFinalizer(ctx, &pool, inUse(usage) || invalid == nil && len(pool.Status.Leases) > 0); err != nil {
 		return reconcile.Result{}, ignoreOutdated(err)
 	}
 	if wait := c.writes.Wait(pool.Name, c.now()); wait > 0 {
 		return reconcile.Result{RequeueAfter: wait}, nil
 	}
 	after := pool.DeepCopy()
-	after.Status.Ranges = kube.Some(pool.Spec.Addresses, fewRanges)
+	var result reconcile.Result
+	var fault *lb.Fault
+	if isDynamic(&pool) && invalid == nil {
+		if fault, err = c.follow(ctx, after); err != nil {
+			return reconcile.Result{}, err
+		}
+		c.writes.Written(pool.Name, c.now()) // also if nothing changes: every Speaker queues the pool
+		result.RequeueAfter = recheckEvery
+	}
+	after.Status.Ranges = kube.Some(rangesOf(after), fewRanges)
 	if inEffect {
 		setUsage(&after.Status, usage)
 	}
 	ready, reason, message := c.readyCondition(&pool, usage, invalid, inEffect)
+	if ready && fault != nil {
+		ready, reason, message = false, fault.Reason, fault.Message
+	}
 	kube.SetCondition(&after.Status.Conditions, v1alpha1.ConditionReady, ready, reason, message, pool.Generation)
-	return reconcile.Result{}, ignoreOutdated(c.write(ctx, &pool, after))
+	if err := c.write(ctx, &pool, after); err != nil {
+		return reconcile.Result{}, ignoreOutdated(err)
+	}
+	return result, nil
 }
 
 // ignoreOutdated drops the error of a write to a pool that was changed or deleted since it was
@@ -123,7 +141,7 @@ func ignoreOutdated(err error) error {
 func (c *Controller) refresh(ctx context.Context, name string, pool *v1alpha1.IPAddressPool, gone bool) error {
 	version := ""
 	if !gone {
-		version = fmt.Sprint(pool.UID, pool.Generation, pool.DeletionTimestamp != nil)
+		version = kube.PoolVersion(pool)
 	}
 	c.mu.Lock()
 	known := !gone && c.seen[name] == version
@@ -152,7 +170,8 @@ func (c *Controller) write(ctx context.Context, pool, after *v1alpha1.IPAddressP
 	if equality.Semantic.DeepEqual(pool.Status, after.Status) {
 		return nil
 	}
-	if err := c.client.Status().Patch(ctx, after, client.MergeFrom(pool)); err != nil {
+	// Prefixes and leases follow from the last status, so that must be current.
+	if err := c.client.Status().Patch(ctx, after, client.MergeFromWithOptions(pool, client.MergeFromWithOptimisticLock{})); err != nil {
 		return fmt.Errorf("write status of IPAddressPool %s: %w", pool.Name, err)
 	}
 	c.writes.Written(pool.Name, c.now())

@@ -77,31 +77,31 @@ func (k *cluster) forget(svc types.NamespacedName) {
 }
 
 // announcements returns which nodes announce each of the Service's addresses that are from our
-// pools.
-func (k *cluster) announcements(ctx context.Context, svc *corev1.Service) ([]announced, error) {
+// pools, and what speakers have observed about them.
+func (k *cluster) announcements(ctx context.Context, svc *corev1.Service) ([]announced, observed, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	key := client.ObjectKeyFromObject(svc)
 	k.dependents.add(key)
 	if err := k.configure(ctx); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	as, err := k.assignment(ctx, svc)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	out := make([]announced, len(as.Grants))
 	var nodes []string
 	for i, g := range as.Grants {
 		if out[i], err = k.announcement(ctx, as, g); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		out[i].elsewhere = out[i].announcement.WithoutEndpoints(&as)
 		nodes = append(nodes, out[i].dependsOn...)
 	}
 	slices.Sort(nodes)
 	k.dependents.set(key, slices.Compact(nodes))
-	return out, nil
+	return out, observedFor(k.live, k.pools, &as, out), nil
 }
 
 // configure updates the pools, advertisements and peers if some have changed.

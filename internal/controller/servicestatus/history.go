@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/fairlead-lb/fairlead/internal/lb"
+	"github.com/fairlead-lb/fairlead/internal/metrics"
 )
 
 // announceDelay is how long an announcement may take before the Service's condition reports that it
@@ -35,6 +37,9 @@ type past struct {
 
 	owners []owner       // the last one of each address
 	moves  *rate.Limiter // of events about owners; nil before the first
+
+	observed []metav1.Condition // as kube.Observed
+	failures *rate.Limiter      // of events about these; nil before the first
 }
 
 // owner is the node that announces an address by layer 2; "" if none does.
@@ -137,6 +142,40 @@ func (h *history) moved(svc types.NamespacedName, owners []owner, now time.Time)
 		return ""
 	}
 	return strings.Join(parts, "; ")
+}
+
+// observe records the Service's conditions that follow from observations.
+func (h *history) observe(svc types.NamespacedName, conditions []metav1.Condition) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	p := h.of[svc]
+	p.observed = conditions
+	h.of[svc] = p
+}
+
+// failureDue reports whether another event about such a condition is allowed.
+func (h *history) failureDue(svc types.NamespacedName, now time.Time) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	p := h.of[svc]
+	if p.failures == nil {
+		p.failures = rate.NewLimiter(rate.Every(eventInterval), eventBurst)
+		h.of[svc] = p
+	}
+	return p.failures.AllowN(now, 1)
+}
+
+// observed counts such conditions.
+func (h *history) observed() map[metrics.Condition]int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	out := map[metrics.Condition]int{}
+	for _, p := range h.of {
+		for _, c := range p.observed {
+			out[metrics.Condition{Type: c.Type, Status: string(c.Status), Reason: c.Reason}]++
+		}
+	}
+	return out
 }
 
 // forget drops the results for the Service.

@@ -72,7 +72,7 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 		Watches(&v1alpha1.L2Advertisement{}, all, spec).
 		Watches(&v1alpha1.BGPAdvertisement{}, all, spec).
 		Watches(&v1alpha1.BGPPeer{}, all, spec).
-		Watches(&v1alpha1.IPAddressPool{}, all, spec).
+		Watches(&v1alpha1.IPAddressPool{}, all, builder.WithPredicates(poolChanged)).
 		WithOptions(controller.Options{RateLimiter: apiconn.RateLimiter()}).
 		Complete(c)
 }
@@ -91,25 +91,25 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		c.cluster.forget(req.NamespacedName)
 		return reconcile.Result{}, nil
 	}
-	found, err := c.cluster.announcements(ctx, &svc)
+	found, seen, err := c.cluster.announcements(ctx, &svc)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
 	if len(found) > 0 {
-		return c.report(ctx, &svc, conditionFor(found, c.ledger.Blocked(kube.Key(&svc).Holder())))
+		return c.report(ctx, &svc, conditionFor(found, c.ledger.Blocked(kube.Key(&svc).Holder())), seen)
 	}
 	if len(kube.IngressAddresses(&svc)) > 0 {
 		return reconcile.Result{}, nil // Fairlead assigned none of its addresses
 	}
 	c.history.forget(req.NamespacedName)
 	after := svc.DeepCopy()
-	meta.RemoveStatusCondition(&after.Status.Conditions, v1alpha1.ConditionAnnounced)
+	kube.RemoveAnnouncement(after)
 	return reconcile.Result{}, c.write(ctx, &svc, after)
 }
 
 // report writes the condition, unless it may be outdated in a moment, and an event if its reason has
 // changed or a conflict is new: kubectl describe shows events, and not the conditions of a Service.
-func (c *Controller) report(ctx context.Context, svc *corev1.Service, cond condition) (reconcile.Result, error) {
+func (c *Controller) report(ctx context.Context, svc *corev1.Service, cond condition, seen observed) (reconcile.Result, error) {
 	key := client.ObjectKeyFromObject(svc)
 	if wait := c.history.missing(key, cond.pending, c.now()); wait > 0 {
 		return reconcile.Result{RequeueAfter: wait}, nil
@@ -123,9 +123,11 @@ func (c *Controller) report(ctx context.Context, svc *corev1.Service, cond condi
 	retry := c.settleConflicts(svc, &cond)
 	after := svc.DeepCopy()
 	kube.SetCondition(&after.Status.Conditions, v1alpha1.ConditionAnnounced, cond.announced, cond.reason.String(), cond.message, svc.Generation)
+	seen.setConditions(after)
 	if err := c.write(ctx, svc, after); err != nil {
 		return reconcile.Result{}, err
 	}
+	c.recordFailures(svc, after)
 	if note := c.history.moved(key, cond.owners, c.now()); note != "" {
 		c.events.Eventf(svc, nil, corev1.EventTypeNormal, v1alpha1.EventOwnerChanged, "Announce", "%s", note)
 	}

@@ -74,6 +74,12 @@ func (c *Controller) serviceChanged() predicate.Funcs {
 	return f
 }
 
+// poolChanged ignores changes of a pool's usage.
+var poolChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	before, after := e.ObjectOld.(*v1alpha1.IPAddressPool), e.ObjectNew.(*v1alpha1.IPAddressPool)
+	return kube.PoolVersion(before) != kube.PoolVersion(after) || !maps.Equal(before.Labels, after.Labels)
+}}
+
 func (c *Controller) serviceOf(_ context.Context, o client.Object) []reconcile.Request {
 	c.cluster.servicesChanged()
 	name := types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetLabels()[discoveryv1.LabelServiceName]}
