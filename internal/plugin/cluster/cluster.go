@@ -159,7 +159,7 @@ func (c *Cluster) Grant(a netip.Addr) (lb.Grant, bool) {
 func (c *Cluster) PoolHas(pool string, a netip.Addr) bool {
 	if p := c.Pool(pool); p != nil {
 		if parsed, err := kube.Pool(p); err == nil {
-			return parsed.Contains(a)
+			return parsed.Contains(a) || slices.ContainsFunc(parsed.Prefixes.Preferred, func(in netip.Prefix) bool { return in.Contains(a) })
 		}
 	}
 	return false

@@ -69,6 +69,7 @@ var checks = []check{
 	{name: "unassigned", find: unassigned, needs: []string{cluster.KindPools}},
 	{name: "blocked", find: blocked, needs: []string{cluster.KindPools}},
 	{name: "announced", find: announced},
+	{name: "observed", find: observed},
 	{name: "peer", find: peers, fixInText: true, needs: []string{cluster.KindSpeakers}},
 	{name: "object", find: objects},
 	{name: "advertisement", find: advertisements, needs: []string{cluster.KindNodes, cluster.KindSpeakers}},

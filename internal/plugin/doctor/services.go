@@ -48,6 +48,24 @@ func pending(c *cluster.Cluster) []Finding {
 	return g.list
 }
 
+// observed finds Services whose probes, mDNS names or DHCP leases fail.
+func observed(c *cluster.Cluster) []Finding {
+	var g gathered
+	for i := range c.Services {
+		svc := &c.Services[i]
+		for _, condition := range kube.Observed(svc) {
+			if condition.Status != metav1.ConditionFalse || !c.Selects(svc) {
+				continue
+			}
+			reason, about := lb.ReasonFrom(condition.Reason), "Service "+kube.Key(svc).String()
+			g.add(Finding{
+				Code: reason.Code(), Severity: Error, About: []string{about}, Says: reason.Text().Meaning, Fix: reason.Fix(), Evidence: []string{condition.Message},
+			})
+		}
+	}
+	return g.list
+}
+
 // unassigned finds Services that Fairlead handles with an ingress entry that it did not write, such
 // as one that another load balancer left behind. Fairlead does not change it, and no speaker
 // announces it.

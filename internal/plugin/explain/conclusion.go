@@ -163,9 +163,11 @@ func (r *ServiceReport) announcement() {
 	}
 	r.Cause = strings.Join(append(wrong, fine...), "; ")
 	if r.State == Healthy && len(r.Notes) == 0 {
-		r.Next = []string{"nothing; if clients cannot reach it, run kubectl fairlead doctor"}
+		r.Next = []string{nothingToDo}
 	}
 }
+
+const nothingToDo = "nothing; if clients cannot reach it, run kubectl fairlead doctor"
 
 // summary names the nodes that announce the address.
 func (a *AddressPart) summary() string {

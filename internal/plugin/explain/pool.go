@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,6 +22,8 @@ type PoolReport struct {
 	Ready    bool     `json:"ready"`
 	Message  string   `json:"message"`
 	Ranges   []string `json:"ranges"`
+	Prefixes []string `json:"prefixes,omitempty"` // by spec.prefixFrom, with their states
+	Leases   []string `json:"leases,omitempty"`   // by spec.dhcp, with their client IDs
 	Use      []Use    `json:"use,omitempty"`
 	For      []string `json:"for"` // the Services that can get an address of it
 	Used     []Holder `json:"used,omitempty"`
@@ -67,6 +70,7 @@ func Pool(c *cluster.Cluster, name string) (*PoolReport, error) {
 		r.Message, r.Ready = err.Error(), false
 	}
 	r.Use = uses(p)
+	r.dynamic(c, p)
 	for _, a := range c.Addresses() {
 		if g, _ := c.Grant(a); g.Pool == name {
 			h := Holder{Address: a.String()}
@@ -90,6 +94,15 @@ func Pool(c *cluster.Cluster, name string) (*PoolReport, error) {
 	r.waiting(c)
 	r.advise(c, p)
 	return r, nil
+}
+
+func (r *PoolReport) dynamic(c *cluster.Cluster, p *v1alpha1.IPAddressPool) {
+	for _, x := range p.Status.Prefixes {
+		r.Prefixes = append(r.Prefixes, fmt.Sprintf("%s, %s for %s", x.Prefix, x.State, c.Age(x.Since)))
+	}
+	for _, l := range p.Status.Leases {
+		r.Leases = append(r.Leases, fmt.Sprintf("%s for client %s", cmp.Or(l.Address, "no "+string(l.Family)+" address yet"), l.ClientID))
+	}
 }
 
 func (r *PoolReport) condition(c *cluster.Cluster, p *v1alpha1.IPAddressPool) {
@@ -192,8 +205,8 @@ func (r *PoolReport) advise(c *cluster.Cluster, p *v1alpha1.IPAddressPool) {
 			r.Next = append(r.Next, lb.ReasonExhausted.Fix())
 		}
 	}
-	if ready, _ := cluster.Ready(p.Status.Conditions); ready.Reason == v1alpha1.ReasonOverlap {
-		r.Next = append(r.Next, lb.ReasonPoolOverlap.Fix())
+	if ready, _ := cluster.Ready(p.Status.Conditions); ready.Status == metav1.ConditionFalse {
+		r.Next = append(r.Next, kube.ReasonFix(ready.Reason))
 	}
 	if len(r.Next) == 0 {
 		r.Next = []string{"nothing"}
@@ -211,7 +224,9 @@ func (r *PoolReport) Text(p *term.Page, wide bool) {
 	}
 	p.Line(term.In(term.Strong, "IPAddressPool %s", r.Pool), term.In(tone, "%s", r.Message))
 	p.Line()
-	p.Field("Addresses", term.Say("%s", strings.Join(r.Ranges, ", ")))
+	p.Field("Addresses", term.Say("%s", cmp.Or(strings.Join(r.Ranges, ", "), "none")))
+	list(p, "Prefixes", r.Prefixes)
+	list(p, "Leases", r.Leases)
 	label := "Use"
 	for _, u := range r.Use {
 		used, whole := float64(u.Used), float64(u.Used)+float64(u.Free)

@@ -24,11 +24,12 @@ const (
 	NotOurs      State = "NotOurs"      // Fairlead does not handle it
 	Pending      State = "Pending"      // it has no address
 	NotAnnounced State = "NotAnnounced" // it has an address that no node announces
+	Unreachable  State = "Unreachable"  // it is announced, and probes from another node fail
 	Healthy      State = "Announced"
 )
 
 // tones has the color of each state.
-var tones = map[State]term.Tone{NotOurs: term.Warn, Pending: term.Bad, NotAnnounced: term.Bad, Healthy: term.Good}
+var tones = map[State]term.Tone{NotOurs: term.Warn, Pending: term.Bad, NotAnnounced: term.Bad, Unreachable: term.Bad, Healthy: term.Good}
 
 // PoolVerdict is the answer of a pool to a Service's request.
 type PoolVerdict struct {
@@ -47,6 +48,7 @@ type ServiceReport struct {
 	Pools     []PoolVerdict `json:"pools,omitempty"`
 	Addresses []AddressPart `json:"addresses,omitempty"`
 	Endpoints string        `json:"endpoints,omitempty"`
+	Observed  []Observed    `json:"observed,omitempty"`
 	History   []string      `json:"history,omitempty"` // events, latest first
 	Cause     string        `json:"cause"`             // why it is not announced, or that it is
 	Next      []string      `json:"next,omitempty"`    // what to do
@@ -68,6 +70,7 @@ func Service(c *cluster.Cluster, key lb.ServiceKey, events []corev1.Event) (*Ser
 	}
 	if c.Partial() {
 		r.reported(c, svc)
+		r.observed(svc)
 		return r, nil
 	}
 	d, err := c.Decide(svc)
@@ -95,6 +98,7 @@ func Service(c *cluster.Cluster, key lb.ServiceKey, events []corev1.Event) (*Ser
 	}
 	r.Endpoints = endpoints(c, svc)
 	r.conclude(c, svc, &d)
+	r.observed(svc)
 	return r, nil
 }
 
@@ -307,6 +311,9 @@ func (r *ServiceReport) Text(p *term.Page, wide bool) {
 	}
 	if r.Endpoints != "" {
 		p.Field("Endpoints", term.Say("%s", r.Endpoints))
+	}
+	for _, o := range r.Observed {
+		o.text(p)
 	}
 	shown := r.History
 	if !wide {
