@@ -31,7 +31,7 @@ func TestAlerts(t *testing.T) {
 	p.finds(t, `count(fairlead_speaker_members) == 3`)
 	p.finds(t, `sum(leader_election_master_status) == 1`)
 
-	c.pool(t, "small", "172.30.0.180-172.30.0.187")
+	pool := c.pool(t, "small", "172.30.0.180-172.30.0.187")
 	advert := &v1alpha1.L2Advertisement{ObjectMeta: meta1("all")}
 	c.create(t, advert)
 	web := c.service(t, "web")
@@ -58,6 +58,14 @@ func TestAlerts(t *testing.T) {
 		forger.Wait()
 	})
 	p.calms(t, "SpeakerMissing")
+	t.Run("probes fail", func(t *testing.T) {
+		filter(t, "ip", "prerouting", "tcp dport 80 reject with tcp reset", c.Nodes...)
+		c.edit(t, pool, probed)
+		c.observed(t, web, reachable, "ConnectionRefused")
+		p.raises(t, "ServiceUnreachable", `reason="ConnectionRefused"`)
+		c.edit(t, pool, func(s *v1alpha1.IPAddressPoolSpec) { s.Probe = nil })
+		p.calms(t, "ServiceUnreachable")
+	})
 
 	for _, name := range []string{"b", "c", "d", "e", "f"} {
 		svc := c.service(t, name)
