@@ -46,6 +46,15 @@ type BFDProfileSpec struct {
 	// +kubebuilder:validation:Maximum=60000
 	TransmitInterval int32 `json:"transmitInterval,omitempty"`
 
+	// echoReceiveInterval allows a router on the same IPv4 network to send echo packets,
+	// which the node's kernel forwards back, at this minimum interval in milliseconds, 10
+	// to 60000 (RFC 5880, 4.1: Required Min Echo RX Interval). Default: no echo packets.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=10
+	// +kubebuilder:validation:Maximum=60000
+	EchoReceiveInterval int32 `json:"echoReceiveInterval,omitempty"`
+
 	// detectMultiplier is the number of consecutive missing packets after which the
 	// path is down, 2 to 255 (RFC 5880, 4.1: Detect Mult). Default: 3.
 	//

@@ -37,7 +37,7 @@ type BGPPeer struct {
 }
 
 // BGPPeerSpec defines a router's address and the parameters of the sessions.
-// +kubebuilder:validation:XValidation:rule=`has(self.peerAddress) || has(self.interface) || has(self.defaultGateway)`,fieldPath=`.peerAddress`,message=`the router is missing; write peerAddress, such as "192.0.2.1", or interface, such as "eth1", for an unnumbered session, or defaultGateway: IPv4`
+// +kubebuilder:validation:XValidation:rule=`has(self.peerAddress) || has(self.interface) || has(self.defaultGateway) || has(self.listenRange)`,fieldPath=`.peerAddress`,message=`the router is missing; write peerAddress, such as "192.0.2.1", or interface, such as "eth1", for an unnumbered session, or defaultGateway: IPv4`
 // +kubebuilder:validation:XValidation:rule=`!has(self.peerAddress) || !has(self.interface)`,fieldPath=`.interface`,message=`both peerAddress and interface are set; set only one of them: peerAddress, or interface for an unnumbered session`
 // +kubebuilder:validation:XValidation:rule=`has(self.peerASN) || has(self.dynamicASN)`,fieldPath=`.peerASN`,message=`the router's AS number is missing; write peerASN, such as 64513, or dynamicASN: external (or internal)`
 // +kubebuilder:validation:XValidation:rule=`!has(self.peerASN) || !has(self.dynamicASN)`,fieldPath=`.dynamicASN`,message=`both peerASN and dynamicASN are set; set only one of them: peerASN, or dynamicASN to accept the number in the router's OPEN message`
@@ -56,6 +56,7 @@ type BGPPeer struct {
 // +kubebuilder:validation:XValidation:rule=`!has(self.restartTime) || self.gracefulRestart`,fieldPath=`.restartTime`,message=`restartTime has no effect with gracefulRestart: false; leave one of them out`
 // +kubebuilder:validation:XValidation:rule=`!has(self.nodeOverrides) || self.nodeOverrides.all(o, !has(o.sourceAddress) || has(self.peerAddress) && o.sourceAddress.contains(':') == self.peerAddress.contains(':'))`,fieldPath=`.nodeOverrides`,message=`each sourceAddress needs a peerAddress of its family; correct it, or leave it out`
 // +kubebuilder:validation:XValidation:rule=`!has(self.nodeOverrides) || !has(self.localASN) || self.nodeOverrides.all(o, !has(o.myASN))`,fieldPath=`.nodeOverrides`,message=`localASN would replace the myASN of these nodes; leave localASN out`
+// +kubebuilder:validation:XValidation:rule=`!has(self.listenRange) || has(self.passive) && self.passive && !has(self.peerAddress) && !has(self.interface) && !has(self.defaultGateway)`,fieldPath=`.listenRange`,message=`listenRange waits for routers to connect; write passive: true, and leave peerAddress, interface and defaultGateway out`
 type BGPPeerSpec struct {
 	// myASN is the cluster's own AS number. Example: 64512.
 	//
@@ -80,7 +81,7 @@ type BGPPeerSpec struct {
 	LocalASN ASN `json:"localASN,omitempty"`
 
 	// peerAddress is the router's address. Example: "192.0.2.1". Set one of
-	// peerAddress, interface and defaultGateway.
+	// peerAddress, interface, defaultGateway and listenRange.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`!isIP(self) || !cidr('fe80::/10').containsIP(self)`,messageExpression=`'"' + self + '" is a link-local address, which needs an interface; write interface instead of peerAddress'`
@@ -88,16 +89,24 @@ type BGPPeerSpec struct {
 
 	// interface is the network interface of the nodes on which the router is
 	// discovered by its IPv6 link-local address (an unnumbered session). Example:
-	// "eth1". Set one of peerAddress, interface and defaultGateway.
+	// "eth1". Set one of peerAddress, interface, defaultGateway and listenRange.
 	//
 	// +optional
 	Interface InterfaceName `json:"interface,omitempty"`
 
 	// defaultGateway makes the gateway of each node's default route of this family its
-	// router: IPv4 or IPv6. Set one of peerAddress, interface and defaultGateway.
+	// router: IPv4 or IPv6. Set one of peerAddress, interface, defaultGateway and listenRange.
 	//
 	// +optional
 	DefaultGateway IPFamily `json:"defaultGateway,omitempty"`
+
+	// listenRange is a network from which up to 8 routers can connect to each node. It needs
+	// passive. Example: "192.0.2.0/28".
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=49
+	// +kubebuilder:validation:XValidation:rule=`isCIDR(self) && cidr(self).ip().isGlobalUnicast()`,messageExpression=`'"' + self + '" is not a network of routers; write one like "192.0.2.0/28"'`
+	ListenRange string `json:"listenRange,omitempty"`
 
 	// sourceAddress is the node's address from which to connect, of the same family
 	// as peerAddress. As it belongs to one node, see also

@@ -131,6 +131,15 @@ spec:
                 maximum: 255
                 minimum: 2
                 type: integer
+              echoReceiveInterval:
+                description: |-
+                  echoReceiveInterval allows a router on the same IPv4 network to send echo packets,
+                  which the node's kernel forwards back, at this minimum interval in milliseconds, 10
+                  to 60000 (RFC 5880, 4.1: Required Min Echo RX Interval). Default: no echo packets.
+                format: int32
+                maximum: 60000
+                minimum: 10
+                type: integer
               minimumTTL:
                 default: 254
                 description: |-

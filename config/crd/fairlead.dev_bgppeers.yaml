@@ -124,7 +124,7 @@ spec:
               defaultGateway:
                 description: |-
                   defaultGateway makes the gateway of each node's default route of this family its
-                  router: IPv4 or IPv6. Set one of peerAddress, interface and defaultGateway.
+                  router: IPv4 or IPv6. Set one of peerAddress, interface, defaultGateway and listenRange.
                 enum:
                 - IPv4
                 - IPv6
@@ -190,7 +190,7 @@ spec:
                 description: |-
                   interface is the network interface of the nodes on which the router is
                   discovered by its IPv6 link-local address (an unnumbered session). Example:
-                  "eth1". Set one of peerAddress, interface and defaultGateway.
+                  "eth1". Set one of peerAddress, interface, defaultGateway and listenRange.
                 maxLength: 63
                 type: string
                 x-kubernetes-validations:
@@ -219,6 +219,16 @@ spec:
                     third of the hold time''.format([self])'
                   rule: '!(self.matches(''^([0-9]{1,4}h)?([0-9]{1,5}m)?([0-9]{1,6}s)?$'')
                     && self != "") || duration(self) >= duration(''1s'')'
+              listenRange:
+                description: |-
+                  listenRange is a network from which up to 8 routers can connect to each node. It needs
+                  passive. Example: "192.0.2.0/28".
+                maxLength: 49
+                type: string
+                x-kubernetes-validations:
+                - messageExpression: '''"'' + self + ''" is not a network of routers;
+                    write one like "192.0.2.0/28"'''
+                  rule: isCIDR(self) && cidr(self).ip().isGlobalUnicast()
               localASN:
                 description: |-
                   localASN is the AS number to use instead of myASN in an external session with
@@ -465,7 +475,7 @@ spec:
               peerAddress:
                 description: |-
                   peerAddress is the router's address. Example: "192.0.2.1". Set one of
-                  peerAddress, interface and defaultGateway.
+                  peerAddress, interface, defaultGateway and listenRange.
                 maxLength: 45
                 type: string
                 x-kubernetes-validations:
@@ -574,6 +584,7 @@ spec:
                 or interface, such as "eth1", for an unnumbered session, or defaultGateway:
                 IPv4'
               rule: has(self.peerAddress) || has(self.interface) || has(self.defaultGateway)
+                || has(self.listenRange)
             - fieldPath: .interface
               message: 'both peerAddress and interface are set; set only one of them:
                 peerAddress, or interface for an unnumbered session'
@@ -667,6 +678,11 @@ spec:
                 out
               rule: '!has(self.nodeOverrides) || !has(self.localASN) || self.nodeOverrides.all(o,
                 !has(o.myASN))'
+            - fieldPath: .listenRange
+              message: 'listenRange waits for routers to connect; write passive: true,
+                and leave peerAddress, interface and defaultGateway out'
+              rule: '!has(self.listenRange) || has(self.passive) && self.passive &&
+                !has(self.peerAddress) && !has(self.interface) && !has(self.defaultGateway)'
           status:
             description: status is the state of the sessions.
             properties:

@@ -73,10 +73,11 @@ func (k Key) compare(o Key) int {
 // session stays up. Zero fields have defaults.
 type SessionSpec struct {
 	Key
-	TransmitInterval time.Duration // RFC 5880, 6.8.1: bfd.DesiredMinTxInterval
-	ReceiveInterval  time.Duration // RFC 5880, 6.8.1: bfd.RequiredMinRxInterval
-	DetectMultiplier uint8         // RFC 5880, 6.8.1: bfd.DetectMult
-	Passive          bool          // send nothing until the peer has sent a packet (RFC 5880, 6.1)
+	TransmitInterval    time.Duration // RFC 5880, 6.8.1: bfd.DesiredMinTxInterval
+	ReceiveInterval     time.Duration // RFC 5880, 6.8.1: bfd.RequiredMinRxInterval
+	EchoReceiveInterval time.Duration // 0 if the peer must send no echo packets
+	DetectMultiplier    uint8         // RFC 5880, 6.8.1: bfd.DetectMult
+	Passive             bool          // send nothing until the peer has sent a packet (RFC 5880, 6.1)
 	// MinimumTTL is the least TTL of accepted packets in a multihop session. In others it is always
 	// 255.
 	MinimumTTL uint8
@@ -106,6 +107,7 @@ func (s SessionSpec) withDefaults() SessionSpec {
 func (s SessionSpec) params() session.Params {
 	return session.Params{
 		DesiredMinTx: s.TransmitInterval, RequiredMinRx: s.ReceiveInterval, DetectMult: s.DetectMultiplier, Passive: s.Passive,
+		RequiredMinEchoRx: s.EchoReceiveInterval,
 	}
 }
 

@@ -47,6 +47,7 @@ func New(c Config) *Engine {
 		log: c.Log, changed: notify.New(), sessions: map[string]*session{}, lost: map[string]string{},
 		listeners: listeners{port: cmp.Or(c.ListenPort, bgpPort), open: map[listenKey]*listener{}},
 	}
+	e.listeners.changed = e.changed.Poke
 	e.ctx, e.stop = context.WithCancel(context.Background())
 	return e
 }
@@ -163,7 +164,7 @@ func (e *Engine) acceptPeers(peers []lb.BGPPeer) (map[string]lb.BGPPeer, []Refus
 // validate checks what the API's validation rules cannot, as it is not in the BGPPeer.
 func validate(p *lb.BGPPeer) error {
 	switch {
-	case !p.Address.IsValid() && p.Interface == "":
+	case !p.Address.IsValid() && p.Interface == "" && !p.Range.IsValid():
 		return fmt.Errorf("set peerAddress or interface")
 	case !p.RouterID.Is4() || p.RouterID.IsUnspecified():
 		return fmt.Errorf("this node has no router ID; write routerID, such as \"192.0.2.11\"")

@@ -19,8 +19,9 @@ import (
 // its password and an acceptable OPEN, before the session gets it. An unproven connection
 // costs a few KiB for at most openTimeout, and there are at most maxCandidates.
 type listeners struct {
-	port uint16
-	wg   sync.WaitGroup
+	port    uint16
+	changed func() // called when there is a new Caller
+	wg      sync.WaitGroup
 
 	mu         sync.Mutex // guards the fields below, and those of each listener
 	open       map[listenKey]*listener
@@ -73,7 +74,7 @@ type failure struct {
 // place is the local address to which a router connects, and the router's address.
 type place struct {
 	key    listenKey
-	router netip.Addr // without a zone
+	router netip.Prefix // one address, or a listen range
 }
 
 // waiterSettings are the fields of a peer on which its waiter depends.
@@ -82,10 +83,15 @@ type waiterSettings struct {
 	iface, vrf      string
 	password        lb.Secret
 	ttlSecurity     bool
+	rangeOf         string // name of the peer, if it has a listen range
 }
 
 func settingsOf(p *lb.BGPPeer) waiterSettings {
-	return waiterSettings{p.Address, p.Source, p.Interface, p.VRF, p.Password, p.TTLSecurity}
+	s := waiterSettings{address: p.Address, source: p.Source, iface: p.Interface, vrf: p.VRF, password: p.Password, ttlSecurity: p.TTLSecurity}
+	if p.Range.IsValid() {
+		s.rangeOf = p.Name
+	}
+	return s
 }
 
 // addWaiter starts to accept connections from the router of a passive peer.
@@ -114,6 +120,7 @@ func (ls *listeners) addWaiter(p *lb.BGPPeer, at place, exchange func(*net.TCPCo
 		ls.removeLocked(w)
 		return nil, err
 	}
+	ls.adoptCallers(l, w)
 	return w, nil
 }
 
@@ -121,7 +128,11 @@ func (ls *listeners) addWaiter(p *lb.BGPPeer, at place, exchange func(*net.TCPCo
 func placeOf(p *lb.BGPPeer, router netip.Addr) (place, error) {
 	if p.Interface != "" {
 		local, index, err := linkLocal(p.Interface)
-		return place{listenKey{local, index, p.VRF}, router.WithZone("")}, err
+		return place{listenKey{local, index, p.VRF}, only(router)}, err
+	}
+	from := only(router)
+	if p.Range.IsValid() {
+		from, router = p.Range, p.Range.Addr()
 	}
 	local := p.Source
 	if !local.IsValid() {
@@ -130,7 +141,7 @@ func placeOf(p *lb.BGPPeer, router netip.Addr) (place, error) {
 			return place{}, err
 		}
 	}
-	return place{listenKey{local, 0, p.VRF}, router}, nil
+	return place{listenKey{local, 0, p.VRF}, from}, nil
 }
 
 // linkLocal returns an interface's link-local address, with its name as the zone, and
@@ -174,7 +185,7 @@ func (l *listener) setMinTTL() error {
 }
 
 // expects reports whether there is a waiter for the router.
-func (l *listener) expects(router netip.Addr) bool {
+func (l *listener) expects(router netip.Prefix) bool {
 	for w := range l.waiters {
 		if w.router == router {
 			return true
@@ -201,6 +212,7 @@ func (ls *listeners) removeLocked(w *waiter) {
 			c.conn.Close()
 		}
 	}
+	ls.candidates = slices.DeleteFunc(ls.candidates, func(k *candidate) bool { return k.waiter == w })
 	select {
 	case c := <-w.proven:
 		ls.dismiss(c, rejected)
@@ -226,43 +238,41 @@ func (ls *listeners) accept(l *listener) {
 		case err != nil:
 			time.Sleep(acceptPause)
 		default:
-			if k := ls.addCandidate(l, c); k != nil {
-				ls.wg.Go(func() { ls.proveCandidate(l, k) })
-			} else {
-				c.Close()
-			}
+			ls.addCandidate(l, c)
 		}
 	}
 }
 
-// addCandidate makes a connection a candidate of the waiter for its router; nil if there is
+// addCandidate makes a connection a candidate of the waiter for its router, or closes it if there is
 // no such waiter.
-func (ls *listeners) addCandidate(l *listener, c *net.TCPConn) *candidate {
-	from := addrPort(c.RemoteAddr()).Addr().WithZone("")
+func (ls *listeners) addCandidate(l *listener, c *net.TCPConn) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
-	for w := range l.waiters {
-		if w.router != from {
-			continue
-		}
-		ofPeer := func(k *candidate) bool { return k.waiter == w }
-		n := 0
-		for _, k := range ls.candidates {
-			if ofPeer(k) {
-				n++
-			}
-		}
-		switch {
-		case n >= maxCandidatesOfPeer:
-			ls.dropCandidate(slices.IndexFunc(ls.candidates, ofPeer))
-		case len(ls.candidates) >= maxCandidates:
-			ls.dropCandidate(0)
-		}
-		k := &candidate{w, c}
-		ls.candidates = append(ls.candidates, k)
-		return k
+	w := l.waiterFor(remoteOf(c))
+	if w == nil {
+		c.Close()
+		return
 	}
-	return nil
+	ofPeer := func(k *candidate) bool { return k.waiter == w }
+	n := 0
+	for _, k := range ls.candidates {
+		if ofPeer(k) {
+			n++
+		}
+	}
+	switch {
+	case n >= maxCandidatesOfPeer:
+		ls.dropCandidate(slices.IndexFunc(ls.candidates, ofPeer))
+	case len(ls.candidates) >= maxCandidates:
+		ls.dropCandidate(0)
+	}
+	k := &candidate{waiter: w, conn: c}
+	ls.candidates = append(ls.candidates, k)
+	if w.isRange() {
+		ls.changed()
+		return
+	}
+	ls.wg.Go(func() { ls.proveCandidate(l, k) })
 }
 
 // dropCandidate closes a candidate, which ends its goroutine.

@@ -151,7 +151,7 @@ func (s *session) joinListener(p *lb.BGPPeer, from netip.Addr) error {
 		}
 	}
 	router := p.Address.String()
-	if p.Discovered() {
+	if !p.Address.IsValid() {
 		router = routerName(p)
 	}
 	s.status.edit(func(st *Session) {

@@ -56,7 +56,7 @@ func (e *passive) connect(t testing.TB, from string, ttl int, password string) (
 	d.Control = func(_, _ string, c syscall.RawConn) error {
 		return control(c, func(fd int) error {
 			if password != "" {
-				if err := setPassword(fd, netip.MustParseAddr("127.0.0.1"), lb.Secret(password)); err != nil {
+				if err := setPassword(fd, netip.MustParsePrefix("127.0.0.1/32"), lb.Secret(password)); err != nil {
 					return err
 				}
 			}

@@ -52,9 +52,9 @@ func newSession(p lb.BGPPeer, downReason string, ls *listeners, changed func(), 
 		log: log.WithValues("peer", p.Name), listeners: ls, peer: p, downReason: downReason, cancelAttempt: func() {},
 		wake: notify.New(), routesChanged: notify.New(), addressesChanged: notify.New(), keepaliveNow: notify.New(), flush: make(chan chan struct{}),
 	}
-	s.table.peer = p.Name
+	s.table.peer = cmp.Or(p.Parent, p.Name)
 	s.status.changed = changed
-	s.status.s = Session{Peer: p.Name, State: Connect, Since: time.Now()}
+	s.status.s = Session{Peer: p.Name, Parent: p.Parent, State: Connect, Since: time.Now()}
 	return s
 }
 
@@ -164,6 +164,9 @@ func (s *session) explainFailure(err error, description string, opened bool) str
 }
 
 func routerName(p *lb.BGPPeer) string {
+	if p.Range.IsValid() {
+		return "a router in " + p.Range.String()
+	}
 	if p.Discovered() {
 		return "the router on " + p.Interface
 	}

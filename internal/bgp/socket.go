@@ -78,7 +78,7 @@ func prepareDial(fd int, p *lb.BGPPeer, router netip.Addr) error {
 		}
 	}
 	if p.Password != "" {
-		if err := setPassword(fd, router, p.Password); err != nil {
+		if err := setPassword(fd, only(router), p.Password); err != nil {
 			return err
 		}
 	}
@@ -108,11 +108,12 @@ func setHops(fd int, p *lb.BGPPeer, router netip.Addr) error {
 
 // setPassword makes the kernel sign packets to this address and drop unsigned packets from it
 // (RFC 2385). An empty password removes the setting.
-func setPassword(fd int, to netip.Addr, password lb.Secret) error {
+func setPassword(fd int, hosts netip.Prefix, password lb.Secret) error {
 	if len(password) > maxPassword {
 		return fmt.Errorf("the password has %d characters, and TCP MD5 allows %d", len(password), maxPassword)
 	}
-	sig := unix.TCPMD5Sig{Keylen: uint16(len(password))}
+	to := hosts.Addr()
+	sig := unix.TCPMD5Sig{Keylen: uint16(len(password)), Flags: unix.TCP_MD5SIG_FLAG_PREFIX, Prefixlen: uint8(hosts.Bits())}
 	copy(sig.Key[:], password)
 	if to.Is4() {
 		sig.Addr.Family = unix.AF_INET
@@ -121,12 +122,15 @@ func setPassword(fd int, to netip.Addr, password lb.Secret) error {
 		sig.Addr.Family = unix.AF_INET6
 		copy(sig.Addr.Data[6:], to.AsSlice()) // after port and flow
 	}
-	err := unix.SetsockoptTCPMD5Sig(fd, unix.IPPROTO_TCP, unix.TCP_MD5SIG, &sig)
+	err := unix.SetsockoptTCPMD5Sig(fd, unix.IPPROTO_TCP, unix.TCP_MD5SIG_EXT, &sig)
 	if password == "" && errors.Is(err, unix.ENOENT) {
 		return nil // no password was set
 	}
 	return os.NewSyscallError("TCP_MD5SIG", err)
 }
+
+// only returns the network of one address, without its zone.
+func only(a netip.Addr) netip.Prefix { return netip.PrefixFrom(a, a.BitLen()) }
 
 // control runs f on the socket.
 func control(c syscall.RawConn, f func(fd int) error) error {

@@ -45,6 +45,7 @@ func (s State) String() string {
 // Session is the status of a session.
 type Session struct {
 	Peer      string // name
+	Parent    string // as in lb.BGPPeer
 	State     State
 	Since     time.Time // of the state
 	LastError string    // why it is not established, with the likely fix; empty when it is

@@ -154,6 +154,8 @@ func (p *Peer) check() error {
 		return errors.New("nodeOverrides: each node has its own file; write the node's values into myASN, routerID and sourceAddress there")
 	case p.DefaultGateway != "":
 		return errors.New("defaultGateway: it is not supported for the API server's address; write peerAddress or interface")
+	case p.ListenRange != "":
+		return errors.New("listenRange: it is not supported for the API server's address; write peerAddress or interface")
 	case p.RestartTime != nil && (p.RestartTime.Duration < time.Second || p.RestartTime.Duration > 4095*time.Second):
 		return errors.New("restartTime: it is out of range; write 1s to 4095s")
 	case (p.PeerAddress == "") == (p.Interface == ""):

@@ -222,6 +222,10 @@ func BGPPeer(p *v1alpha1.BGPPeer) (Peer, error) {
 	if err != nil {
 		return out, fmt.Errorf("spec.%w", err)
 	}
+	if err := out.Range.UnmarshalText([]byte(s.ListenRange)); err != nil {
+		return out, fmt.Errorf("spec.listenRange: %s is not in CIDR notation", lb.Quote(s.ListenRange))
+	}
+	out.Range = out.Range.Masked()
 	all.apply(&out.BGPPeer)
 	out.overrides = make(map[string]identity, len(s.NodeOverrides))
 	for i, o := range s.NodeOverrides {
@@ -240,7 +244,7 @@ func RouterOf(s *v1alpha1.BGPPeerSpec) string {
 	if s.DefaultGateway != "" {
 		return string(s.DefaultGateway) + " default gateway"
 	}
-	return cmp.Or(string(s.PeerAddress), "on "+string(s.Interface))
+	return cmp.Or(string(s.PeerAddress), s.ListenRange, "on "+string(s.Interface))
 }
 
 func duration(d *metav1.Duration, otherwise time.Duration) time.Duration {
@@ -400,7 +404,7 @@ func (p Peer) Profile(profiles map[string]v1alpha1.BFDProfileSpec, secrets Secre
 	}
 	ms := func(n int32) time.Duration { return time.Duration(n) * time.Millisecond }
 	out := lb.BFDProfile{
-		Receive: ms(s.ReceiveInterval), Transmit: ms(s.TransmitInterval),
+		Receive: ms(s.ReceiveInterval), Transmit: ms(s.TransmitInterval), EchoReceive: ms(s.EchoReceiveInterval),
 		DetectMultiplier: uint8(s.DetectMultiplier), Passive: s.PassiveMode, MinimumTTL: uint8(s.MinimumTTL),
 	}
 	auth := s.Authentication

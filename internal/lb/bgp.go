@@ -13,19 +13,21 @@ import (
 // BGPPeer object filled in. The type is comparable: a peer that is equal to the last one needs no
 // change.
 type BGPPeer struct {
-	Name string // of the object, unique
+	Name   string // unique; that of the object, unless Parent is set
+	Parent string // the peer from whose Range the router has connected, or ""
 
 	MyASN    uint32
 	PeerASN  uint32     // 0 with Dynamic
 	Dynamic  DynamicASN // which AS numbers are accepted instead of PeerASN
 	LocalASN uint32     // sent instead of MyASN; 0 means MyASN
 
-	Address   netip.Addr // the router, or
-	Interface string     // the interface on which the router is discovered; both for a link-local Address
-	Gateway   Family     // if not 0, the default gateway of this family is still to be put into these two
-	VRF       string     // device that the connection is bound to
-	Source    netip.Addr // to connect from; for a passive peer also to listen on
-	Port      uint16     // of the router; 0 is 179
+	Address   netip.Addr   // the router, or
+	Interface string       // the interface on which the router is discovered; both for a link-local Address
+	Gateway   Family       // if not 0, the default gateway of this family is still to be put into these two
+	Range     netip.Prefix // if valid, the peer only waits for routers of this network, each of which becomes a peer
+	VRF       string       // device that the connection is bound to
+	Source    netip.Addr   // to connect from; for a passive peer also to listen on
+	Port      uint16       // of the router; 0 is 179
 
 	HoldTime      time.Duration // 0 means that the session has no hold time
 	KeepaliveTime time.Duration // 0 means a third of the negotiated hold time
@@ -77,6 +79,7 @@ type bgpRouter struct {
 	iface, vrf      string
 	port            uint16
 	gateway         Family
+	network         netip.Prefix
 }
 
 // BGPRouters has, for each router, the name of the peer that has the node's only session with it.
@@ -85,7 +88,7 @@ type BGPRouters map[bgpRouter]string
 // Take assigns the peer's router to the peer, unless another peer has it. Then it returns that
 // peer's name.
 func (r BGPRouters) Take(p *BGPPeer) (other string, taken bool) {
-	key := bgpRouter{p.Address, p.Source, p.Interface, p.VRF, cmp.Or(p.Port, BGPPort), p.Gateway}
+	key := bgpRouter{p.Address, p.Source, p.Interface, p.VRF, cmp.Or(p.Port, BGPPort), p.Gateway, p.Range}
 	if other, taken = r[key]; !taken {
 		r[key] = p.Name
 	}
@@ -248,6 +251,7 @@ var WellKnownCommunities = map[string]Community{
 // BFDProfile has the timers and the key of a BFD session. Zero fields have defaults.
 type BFDProfile struct {
 	Receive, Transmit time.Duration
+	EchoReceive       time.Duration // 0 if the router must send no echo packets
 	DetectMultiplier  uint8
 	Passive           bool
 	MinimumTTL        uint8

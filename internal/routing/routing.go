@@ -57,6 +57,7 @@ type Session struct {
 type engine interface {
 	Apply(peers []lb.BGPPeer, routes bgp.Routes) []bgp.Refusal
 	Sessions() []bgp.Session
+	Callers() []bgp.Caller
 	Changed() <-chan struct{}
 	Readdress()
 	Drain(ctx context.Context, wait time.Duration, message string)
@@ -77,6 +78,7 @@ type Routes struct {
 	due      time.Time   // when a drained route is withdrawn; zero if there is none
 	rows     plan.Routes // the advertised routes
 	gateways gateways
+	callers  callers
 	wanted   Wanted                // resolved
 	refused  map[string]string     // peers that the engine refused -> why
 	routers  map[string]netip.Addr // peer -> the discovered address of an unnumbered one
@@ -89,7 +91,7 @@ func New(cfg Config, log logr.Logger) *Routes {
 	e := bgp.New(bgp.Config{Log: log.WithName("bgp"), ListenPort: cfg.ListenPort})
 	return &Routes{
 		cfg: cfg, log: log, now: time.Now, engine: e, paths: newPaths(log.WithName("bfd"), cfg.BFD, e), drains: drains{wait: cfg.DrainWait, since: map[netip.Prefix]time.Time{}},
-		routers: map[string]netip.Addr{}, errors: map[string]string{}, up: map[string]bool{},
+		routers: map[string]netip.Addr{}, errors: map[string]string{}, up: map[string]bool{}, callers: callers{},
 	}
 }
 
@@ -110,10 +112,12 @@ func (r *Routes) Readdress() { r.engine.Readdress() }
 func (r *Routes) Apply(wanted Wanted, routes plan.Routes, version uint64, interfaces []netif.Interface) time.Duration {
 	var wait time.Duration
 	gateways := r.gateways.next(interfaces)
-	if now := r.now(); version != r.version || gateways != r.gateways || !routes.Same(r.drains.plan) || !r.due.IsZero() && !now.Before(r.due) {
+	now := r.now()
+	called := r.callers.update(r.engine, wanted.Peers, now)
+	if called || version != r.version || gateways != r.gateways || !routes.Same(r.drains.plan) || !r.due.IsZero() && !now.Before(r.due) {
 		var again time.Duration
 		r.rows, again = r.drains.step(routes, now)
-		r.version, r.gateways, r.wanted, r.due = version, gateways, gateways.resolve(wanted), time.Time{}
+		r.version, r.gateways, r.wanted, r.due = version, gateways, gateways.resolve(r.callers.resolve(wanted)), time.Time{}
 		if again > 0 {
 			r.due, wait = now.Add(again), again
 		}
@@ -143,7 +147,7 @@ func (r *Routes) watched(interfaces []netif.Interface) (out []watched) {
 	for i := range r.wanted.Peers {
 		p := &r.wanted.Peers[i]
 		profile, ok := r.wanted.BFD[p.Name]
-		if !ok || r.refused[p.Name] != "" {
+		if !ok || p.Range.IsValid() || r.refused[p.Name] != "" {
 			continue
 		}
 		key := bfd.Key{Peer: p.Address, Local: p.Source, Interface: p.Interface, VRF: p.VRF, MultiHop: severalHops(p, interfaces)}
@@ -152,9 +156,14 @@ func (r *Routes) watched(interfaces []netif.Interface) (out []watched) {
 				continue // not found yet
 			}
 		}
+		// RFC 5883, 3 forbids echo packets over several hops. Those of FRR for IPv6 are addressed to the node, which
+		// does not return them.
+		if key.MultiHop || key.Peer.Is6() {
+			profile.EchoReceive = 0
+		}
 		out = append(out, watched{peers: []string{p.Name}, spec: bfd.SessionSpec{
 			Key: key, TransmitInterval: profile.Transmit, ReceiveInterval: profile.Receive, DetectMultiplier: profile.DetectMultiplier,
-			Passive: profile.Passive, MinimumTTL: profile.MinimumTTL,
+			Passive: profile.Passive, MinimumTTL: profile.MinimumTTL, EchoReceiveInterval: profile.EchoReceive,
 			Auth: session.AuthKey{Type: session.AuthType(profile.AuthType), ID: profile.KeyID, Secret: string(profile.Password)},
 		}})
 	}
@@ -202,7 +211,7 @@ func (r *Routes) Leave(ctx context.Context, forGood bool, why string) {
 	var lose []string // peers without graceful restart
 	for _, s := range r.engine.Sessions() {
 		if s.State == bgp.Established && !s.GracefulRestart {
-			lose = append(lose, s.Peer)
+			lose = append(lose, cmp.Or(s.Parent, s.Peer))
 		}
 	}
 	if len(lose) > 0 && r.rows.Len() > 0 {
@@ -237,14 +246,16 @@ func drained(routes plan.Routes, peers []string) (out plan.Routes) {
 	return out
 }
 
-// Sessions returns the sessions that this node has or should have, sorted by peer.
+// Sessions returns the sessions that this node has or should have, sorted by peer. For a listen range, that is
+// the one in the best state.
 func (r *Routes) Sessions() []Session {
 	var out []Session
 	seen := map[string]bool{}
-	for _, s := range r.engine.Sessions() {
-		seen[s.Peer] = true
+	for _, s := range withoutServedRanges(r.engine.Sessions()) {
+		name := cmp.Or(s.Parent, s.Peer)
+		seen[s.Peer], seen[name] = true, true
 		r.observe(s)
-		row := Session{Peer: s.Peer, State: s.State, Since: s.Since, Prefixes: s.PrefixesIPv4 + s.PrefixesIPv6, LastError: r.errors[s.Peer]}
+		row := Session{Peer: name, State: s.State, Since: s.Since, Prefixes: s.PrefixesIPv4 + s.PrefixesIPv6, LastError: r.errors[s.Peer]}
 		if r.lacks(s) {
 			row.Note = s.Note
 		}
@@ -252,7 +263,7 @@ func (r *Routes) Sessions() []Session {
 		if row.Watched && row.Path != bfd.Up && r.wanted.BFD[s.Peer].AuthType != 0 {
 			row.Note = strings.Join(nonEmpty("BFD is not up; "+checkKey, row.Note), "; ")
 		}
-		if f := r.wanted.Faults[s.Peer]; f != nil { // the session runs in spite of it
+		if f := r.wanted.Faults[name]; f != nil { // the session runs in spite of it
 			row.Reason, row.Note = f.Reason, strings.Join(nonEmpty(f.Message, row.Note), "; ")
 		}
 		out = append(out, row)
@@ -276,8 +287,8 @@ func (r *Routes) Sessions() []Session {
 			delete(r.routers, peer)
 		}
 	}
-	slices.SortFunc(out, func(a, b Session) int { return cmp.Compare(a.Peer, b.Peer) })
-	return out
+	slices.SortStableFunc(out, func(a, b Session) int { return cmp.Or(cmp.Compare(a.Peer, b.Peer), cmp.Compare(b.State, a.State)) })
+	return slices.CompactFunc(out, func(a, b Session) bool { return a.Peer == b.Peer })
 }
 
 // lacks reports whether the session does not carry the routes of a family that should be advertised
@@ -288,7 +299,7 @@ func (r *Routes) lacks(s bgp.Session) bool {
 	}
 	announced := map[bool]int{true: s.PrefixesIPv4, false: s.PrefixesIPv6}
 	for prefix, rows := range r.rows.All() {
-		if announced[prefix.Addr().Is4()] == 0 && slices.ContainsFunc(rows, func(row lb.BGPRoute) bool { return slices.Contains(row.Peers, s.Peer) }) {
+		if announced[prefix.Addr().Is4()] == 0 && slices.ContainsFunc(rows, func(row lb.BGPRoute) bool { return slices.Contains(row.Peers, cmp.Or(s.Parent, s.Peer)) }) {
 			return true
 		}
 	}
@@ -298,7 +309,7 @@ func (r *Routes) lacks(s bgp.Session) bool {
 // Measure returns the metrics of the sessions. Any goroutine may call it.
 func (r *Routes) Measure() []metrics.Session {
 	var out []metrics.Session
-	for _, s := range r.engine.Sessions() {
+	for _, s := range withoutServedRanges(r.engine.Sessions()) {
 		state, watched := r.paths.stateOf(s.Peer)
 		out = append(out, metrics.Session{
 			Peer: s.Peer, Up: s.State == bgp.Established, Watched: watched, PathUp: state == bfd.Up, Prefixes: s.PrefixesIPv4 + s.PrefixesIPv6,

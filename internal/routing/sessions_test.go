@@ -25,6 +25,7 @@ import (
 // fakeEngine records what it is asked for.
 type fakeEngine struct {
 	sessions []bgp.Session
+	callers  []bgp.Caller
 	refuses  []bgp.Refusal
 	changed  notify.Signal
 
@@ -45,6 +46,7 @@ func (e *fakeEngine) Apply(peers []lb.BGPPeer, routes bgp.Routes) []bgp.Refusal 
 }
 
 func (e *fakeEngine) Sessions() []bgp.Session  { return e.sessions }
+func (e *fakeEngine) Callers() []bgp.Caller    { return e.callers }
 func (e *fakeEngine) Changed() <-chan struct{} { return e.changed }
 func (e *fakeEngine) Readdress()               { e.calls = append(e.calls, "readdress") }
 func (e *fakeEngine) Close()                   { e.calls = append(e.calls, "close") }

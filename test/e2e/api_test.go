@@ -244,6 +244,8 @@ var refusals = []refusal{
 	{"Community", `communities: [{name: a, value: "1:1"}, {name: a, value: "1:2"}]`, "spec.communities[1]", "Duplicate value"},
 
 	// Peers: who.
+	{"BGPPeer", `listenRange: 192.0.2.0/28`, "spec.listenRange", "write passive: true"},
+	{"BGPPeer", `peerAddress: null, passive: true, listenRange: 0.0.0.0/0`, "spec.listenRange", "is not a network of routers"},
 	{"BGPPeer", `peerAddress: null`, "spec.peerAddress", `write peerAddress, such as "192.0.2.1", or interface`},
 	{"BGPPeer", `interface: eth1`, "spec.interface", "both peerAddress and interface are set; set only one of them"},
 	{"BGPPeer", `defaultGateway: IPv4`, "spec.defaultGateway", "leave peerAddress, interface and vrf out"},

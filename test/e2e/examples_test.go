@@ -38,6 +38,7 @@ var examples = map[string]struct {
 	"ping.yaml":              {&cluster, nil, examplePing},
 	"api-server.yaml":        {&three, []string{"layer2.yaml"}, exampleAPIServer},
 	"bgp.yaml":               {&routed, nil, exampleBGP},
+	"listen-range.yaml":      {&routed, nil, exampleListenRange},
 	"racks.yaml":             {&routed, nil, exampleRacks},
 	"weighted.yaml":          {&routed, []string{"two-routers.yaml"}, exampleWeighted},
 	"two-routers.yaml":       {&routed, nil, exampleTwoRouters},

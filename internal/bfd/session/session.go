@@ -14,6 +14,8 @@ type Params struct {
 	// RequiredMinRx is the least interval at which this side can receive
 	// (bfd.RequiredMinRxInterval). Zero means that it wants no periodic packets.
 	RequiredMinRx time.Duration
+	// RequiredMinEchoRx is the least interval at which the kernel returns echo packets. Zero forbids them.
+	RequiredMinEchoRx time.Duration
 	// DetectMult is how many consecutive packets of this side the other one must miss to detect a
 	// failure.
 	DetectMult uint8
@@ -221,6 +223,7 @@ func (s *Session) packet() Packet {
 		YourDiscriminator: s.remote.Discriminator,
 		DesiredMinTx:      s.offered.tx,
 		RequiredMinRx:     s.offered.rx,
+		RequiredMinEchoRx: s.params.RequiredMinEchoRx,
 	}
 }
 

@@ -389,10 +389,10 @@ func (w *metallbWork) bfd(o *unstructured.Unstructured) {
 	}}
 	bfd.TypeMeta, bfd.ObjectMeta = named("BFDProfile", o.GetName())
 	if from.EchoMode {
-		i.recordDifference("spec.echoMode", "left out, Fairlead's BFD has no echo packets; reduce receiveInterval and transmitInterval to detect a failure sooner")
+		i.recordDifference("spec.echoMode", "left out, Fairlead sends no echo packets; reduce receiveInterval and transmitInterval to detect a failure sooner")
 	}
 	if from.EchoInterval != nil {
-		i.remarkOn("spec.echoInterval", "left out, Fairlead's BFD has no echo packets; nothing to do")
+		i.remarkOn("spec.echoInterval", "left out, Fairlead sends no echo packets; nothing to do")
 	}
 	i.setObject(bfd)
 }

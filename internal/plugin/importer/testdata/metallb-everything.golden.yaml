@@ -23,8 +23,8 @@ metadata:
 type: kubernetes.io/basic-auth
 ---
 # From BFDProfile metallb-system/fast.
-# difference: BFDProfile metallb-system/fast: spec.echoMode: left out, Fairlead's BFD has no echo packets; reduce receiveInterval and transmitInterval to detect a failure sooner
-# note: BFDProfile metallb-system/fast: spec.echoInterval: left out, Fairlead's BFD has no echo packets; nothing to do
+# difference: BFDProfile metallb-system/fast: spec.echoMode: left out, Fairlead sends no echo packets; reduce receiveInterval and transmitInterval to detect a failure sooner
+# note: BFDProfile metallb-system/fast: spec.echoInterval: left out, Fairlead sends no echo packets; nothing to do
 apiVersion: fairlead.dev/v1alpha1
 kind: BFDProfile
 metadata:

@@ -3,7 +3,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
-    fairlead.dev/checksum: "52d4a733c2f469ee79c8a47777baf3d301b8c0eaea6ec1f62368a4aa7f95fd1e"
+    fairlead.dev/checksum: "34bf1bf51df8de4b1f0ed00bfbe05c61bb827f7fe83b961e78d17827fc8c682d"
     helm.sh/resource-policy: keep
     controller-gen.kubebuilder.io/version: v0.22.0
   name: bfdprofiles.fairlead.dev
@@ -132,6 +132,15 @@ spec:
                 format: int32
                 maximum: 255
                 minimum: 2
+                type: integer
+              echoReceiveInterval:
+                description: |-
+                  echoReceiveInterval allows a router on the same IPv4 network to send echo packets,
+                  which the node's kernel forwards back, at this minimum interval in milliseconds, 10
+                  to 60000 (RFC 5880, 4.1: Required Min Echo RX Interval). Default: no echo packets.
+                format: int32
+                maximum: 60000
+                minimum: 10
                 type: integer
               minimumTTL:
                 default: 254
