@@ -21,10 +21,10 @@ TRAEFIK ?= $(or $(shell command -v traefik),bin/traefik/bin/traefik)
 PLUGINS := linux-amd64 linux-arm64 darwin-amd64 darwin-arm64 windows-amd64
 
 .DEFAULT_GOAL := help
-.PHONY: help docs docs-serve build test demo lab-up lab-down lint generate verify fuzz bench bench-scale images clean deps assets unit simulate cover test-install golden helm story plugins soak e2e-kubernetes test-kernel test-kubeadm test-ingress test-all
+.PHONY: help docs docs-serve build test demo lab-up lab-down lint generate verify fuzz bench bench-scale images clean deps assets unit simulate cover test-install golden helm story plugins soak e2e-kubernetes test-kernel test-kubeadm test-ingress test-integrations test-all
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## build controller, speaker and the kubectl plugin into bin/
 	go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/controller ./cmd/speaker ./cmd/kubectl-fairlead
@@ -43,10 +43,10 @@ test: deps verify assets ## check everything: generated files, lint, unit, API s
 	@$(MAKE) --no-print-directory cover
 	@$(MAKE) --no-print-directory test-install
 	CGO_ENABLED=1 go test -race -timeout 1h -p 1 ./test/...
-	@echo "left out, and run by make test-all: test-kubeadm, test-ingress, test-kernel, e2e-kubernetes"
+	@echo "left out, and run by make test-all: test-kubeadm, test-ingress, test-integrations, test-kernel, e2e-kubernetes"
 
 test-all: ## run make test and all suites that it leaves out; takes hours
-	for target in test test-kubeadm test-ingress test-kernel e2e-kubernetes 'e2e-kubernetes ANNOUNCE=bgp' 'e2e-kubernetes PROXY=iptables'; do \
+	for target in test test-kubeadm test-ingress test-integrations test-kernel e2e-kubernetes 'e2e-kubernetes ANNOUNCE=bgp' 'e2e-kubernetes PROXY=iptables'; do \
 		$(MAKE) --no-print-directory $$target || exit 1; \
 	done
 	@echo "left out, as they run for as long as you choose: soak, simulate, fuzz"
@@ -70,6 +70,9 @@ test-kubeadm: deps assets ## have kubeadm create three control-plane nodes behin
 test-ingress: DEPS := --tests
 test-ingress: deps assets $(TRAEFIK) ## test an Ingress and a Gateway with Traefik, from PATH or conda-forge; TRAEFIK=path names another
 	go test -count=1 -timeout 30m -v -run TestTraefik ./test/story -traefik=$(abspath $(TRAEFIK))
+
+test-integrations: deps assets ## build Contour and external-dns from their modules, and test them with Fairlead
+	go test -count=1 -timeout 1h -v -run 'TestContour|TestExternalDNS' ./test/story -integrations
 
 bin/traefik/bin/traefik:
 	@command -v micromamba >/dev/null || { echo "Debian has no package of Traefik. Install Traefik 3.7, or micromamba to get it from conda-forge." >&2; exit 1; }

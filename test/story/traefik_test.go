@@ -33,7 +33,7 @@ func TestTraefik(t *testing.T) {
 	must(t, err)
 	must(t, c.LoadPrograms(t.Context(), []string{*traefik}, "fairlead.dev/lab/traefik:v1"))
 	must(t, c.InstallChart(t.Context()))
-	c.kubectl(t, "apply", "--server-side", "-f", gatewayCRDs(t))
+	c.kubectl(t, "apply", "--server-side", "-f", filepath.Join(moduleDir(t, gatewayAPI), "config", "crd", "standard"))
 	c.kubectl(t, "wait", "crd", "--all", "--for=condition=Established")
 	c.kubectl(t, "apply", "-f", "../../examples/layer2.yaml", "-f", "testdata/web.yaml", "-f", "testdata/traefik.yaml")
 	c.rollOut(t, "default", "deployment/traefik")
@@ -44,9 +44,10 @@ func TestTraefik(t *testing.T) {
 	t.Run("an upgrade loses nothing", c.upgradeTraefik)
 }
 
-func gatewayCRDs(t *testing.T) string {
+// moduleDir returns the directory with a version of a module.
+func moduleDir(t *testing.T, version string) string {
 	t.Helper()
-	download := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", gatewayAPI)
+	download := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", version)
 	download.Dir = t.TempDir() // not this module, whose go.sum it would change
 	out, err := download.Output()
 	if err != nil {
@@ -54,7 +55,7 @@ func gatewayCRDs(t *testing.T) string {
 	}
 	var module struct{ Dir string }
 	must(t, json.Unmarshal(out, &module))
-	return filepath.Join(module.Dir, "config", "crd", "standard")
+	return module.Dir
 }
 
 // curl waits until the response to a request, with its headers, contains a text.
