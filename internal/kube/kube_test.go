@@ -166,7 +166,7 @@ func TestRequest(t *testing.T) {
 		{
 			name:   "annotations that leave no room for the record of an assignment",
 			change: func(s *corev1.Service) { s.Annotations["example.com/notes"] = strings.Repeat("x", 255<<10) },
-			err:    "metadata.annotations: 261137 bytes are in use, and Fairlead needs 8192 of the maximum of 262144; remove annotations",
+			err:    "metadata.annotations: 261137 bytes are in use, and Fairlead needs 12288 of the maximum of 262144; remove annotations",
 		},
 		{
 			name: "a field that is no address", change: func(s *corev1.Service) { s.Spec.LoadBalancerIP = "192.0.2.1/24" },

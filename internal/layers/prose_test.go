@@ -23,6 +23,7 @@ var mayParse = map[string]string{
 	"internal/kube/bgp.go":                         "communities that users write",
 	compat:                                         "messages of version 0.1, which had no fields for their content",
 	"internal/kube/speaker.go":                     "annotations of Speakers",
+	"internal/mdns/records.go":                     "names in messages of other hosts",
 	"internal/plan/subnets.go":                     "patterns of interface names that users write",
 	"internal/plugin/bundle/clean.go":              "names of annotations",
 	"internal/plugin/cli/complete.go":              "what a user has typed",

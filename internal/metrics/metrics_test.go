@@ -141,7 +141,7 @@ func TestLabels(t *testing.T) {
 			labels[l] = true
 		}
 	}
-	want := []string{"cause", "family", "kind", "peer", "pool", "protocol", "reason"}
+	want := []string{"cause", "condition", "family", "kind", "peer", "pool", "protocol", "reason", "state", "status"}
 	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(labels))); diff != "" {
 		t.Errorf("labels (-want +got):\n%s", diff)
 	}
