@@ -143,6 +143,8 @@ const (
 	ReasonOverlap            = "Overlap"
 	ReasonHostAnswersAll     = "HostAnswersAll"
 	ReasonNoPrefix           = "NoPrefix"
+	ReasonTooManyPrefixes    = "TooManyPrefixes"
+	ReasonLeaseUnusable      = "LeaseUnusable"
 	ReasonDisabled           = "Disabled"
 	ReasonInUse              = "InUse"
 	ReasonPoolNotFound       = "PoolNotFound"

@@ -121,7 +121,7 @@ func (a *Allocator) decide(h *holding, req *lb.Request, now time.Time) (lb.Decis
 // by this decision; they are in room if they fit.
 func (a *Allocator) answer(h *holding, req *lb.Request, room []grant, now time.Time) (d lb.Decision, next []grant) {
 	last := h.extra()
-	a.resolve(req)
+	a.resolve(req, h.has)
 	d.Asked = req.Addresses
 	for _, addr := range req.Addresses {
 		if f := lb.FamilyOf(addr); !slices.Contains(req.Families, f) {
@@ -288,7 +288,7 @@ func (a *Allocator) pick(h *holding, req *lb.Request, f lb.Family, want netip.Ad
 		}
 		refusal.Pool, refusal.Family = p.Name, f
 		refusals = append(refusals, refusal)
-		if refusal.Reason == lb.ReasonAwaitingLease { // the pool comes before the next ones
+		if refusal.Reason == lb.ReasonAwaitingLease && p.Priority > 0 { // the user prefers it to the next ones
 			break
 		}
 	}

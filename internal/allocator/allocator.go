@@ -129,9 +129,12 @@ func (a *Allocator) Restore(req lb.Request, addrs []netip.Addr, retiring map[net
 	h := a.enter(req.Holder)
 	var had []grant
 	var conflicts []lb.Refusal
-	a.resolve(&req)
+	addrs = slices.Clone(addrs)
+	for i, addr := range addrs {
+		addrs[i] = a.current(addr, a.pools[retiring[addr]])
+	}
+	a.resolve(&req, func(addr netip.Addr) bool { return slices.Contains(addrs, addr) })
 	for _, addr := range addrs {
-		addr = a.current(addr, "")
 		p := a.origin(addr, retiring)
 		if p == nil || has(had, addr) {
 			continue

@@ -1,33 +1,38 @@
 package allocator
 
 import (
-	"maps"
+	"cmp"
 	"net/netip"
 	"slices"
 
 	"github.com/fairlead-lb/fairlead/internal/lb"
 )
 
-// current returns the address of an active pool that stands for addr (lb.Pool.Successor), or addr. Only the
-// named pool is considered, unless that is "".
-func (a *Allocator) current(addr netip.Addr, pool string) netip.Addr {
-	if a.poolOf(addr) != nil {
+// current returns the address of the pool that stands for addr (lb.Pool.Successor), or addr. p may be nil.
+func (a *Allocator) current(addr netip.Addr, p *pool) netip.Addr {
+	if p == nil || a.poolOf(addr) != nil {
 		return addr
 	}
-	for _, p := range a.order {
-		if next, ok := p.Successor(addr); ok && p.overlaps == "" && (pool == "" || pool == p.Name) {
-			return next
-		}
+	if next, ok := p.Successor(addr); ok && a.poolOf(next) == p {
+		return next
 	}
 	return addr
 }
 
-// resolve replaces the addresses that the request names by the current ones.
-func (a *Allocator) resolve(req *lb.Request) {
+// resolve replaces the addresses that the request names by the current ones: those that the holder has, else those
+// of the first pool that admits it.
+func (a *Allocator) resolve(req *lb.Request, holds func(netip.Addr) bool) {
 	var named []netip.Addr
 	for _, addr := range req.Addresses {
-		if addr = a.current(addr, req.Pool); !slices.Contains(named, addr) {
-			named = append(named, addr)
+		found := addr
+		for _, p := range a.order {
+			next := a.current(addr, p)
+			if next != addr && (req.Pool == "" || req.Pool == p.Name) && (holds(next) || found == addr && p.admits(req, true) == 0) {
+				found = next
+			}
+		}
+		if !slices.Contains(named, found) {
+			named = append(named, found)
 		}
 	}
 	req.Addresses = named
@@ -39,31 +44,33 @@ func (a *Allocator) renumber() (affected []lb.Holder) {
 		return nil
 	}
 	moved := map[netip.Addr]netip.Addr{}
-	for _, addr := range slices.Collect(maps.Keys(a.owners)) {
-		next := a.current(addr, "")
-		if a.owners[next] != nil {
-			continue
-		}
-		moved[addr], a.owners[next] = next, a.owners[addr]
-		if s := a.sharers[addr]; s != nil {
-			a.sharers[next] = s
-		}
-		delete(a.owners, addr)
-		delete(a.sharers, addr)
-		a.poolOf(next).free[lb.FamilyOf(next)].take(next)
-	}
 	for h := range a.holdings {
 		for g := range h.everything {
+			if next := a.current(g.addr, g.pool); next != g.addr && a.owners[next] == nil {
+				moved[g.addr] = next
+				a.move(g.addr, next)
+			}
 			if next, ok := moved[g.addr]; ok {
 				g.addr = next
 				affected = append(affected, h.holder())
 			}
 		}
 		if h.more != nil {
-			a.resolve(&h.more.request)
+			a.resolve(&h.more.request, h.has)
 		}
 	}
 	return affected
+}
+
+// move transfers the owner and the sharers of an address to a free one.
+func (a *Allocator) move(from, to netip.Addr) {
+	a.owners[to] = a.owners[from]
+	if s := a.sharers[from]; s != nil {
+		a.sharers[to] = s
+	}
+	delete(a.owners, from)
+	delete(a.sharers, from)
+	a.poolOf(to).free[lb.FamilyOf(to)].take(to)
 }
 
 // InAllPrefixes adds to the decision about a Service its addresses in the other prefixes of their pools. had
@@ -77,8 +84,8 @@ func (a *Allocator) InAllPrefixes(d lb.Decision, had []netip.Addr) lb.Decision {
 		for i, prefix := range slices.Concat(p.Prefixes.Preferred, p.Prefixes.Deprecated) {
 			other := g
 			other.Addr = lb.InPrefix(prefix, g.Addr)
-			isFree := a.current(other.Addr, "") == g.Addr && a.owners[other.Addr] == nil && !a.isBlocked(other.Addr)
-			if isFree && (i < len(p.Prefixes.Preferred) || slices.Contains(had, other.Addr)) {
+			isNew := i < len(p.Prefixes.Preferred) && a.poolOf(other.Addr) == nil && !slices.ContainsFunc(a.blocked[other.Addr], lb.Block.Unusable)
+			if a.owners[other.Addr] == nil && (isNew || slices.Contains(had, other.Addr)) {
 				d.Grants, d.Picked = append(slices.Clip(d.Grants), other), append(slices.Clip(d.Picked), lb.ReasonKept)
 			}
 		}
@@ -101,7 +108,8 @@ func (a *Allocator) Demand(pool string) Demand {
 	}
 	for _, c := range p.DHCP.Clients {
 		// The server would offer a blocked address again after its release, and one of another pool too.
-		d.Used[c.Addr] = a.owners[c.Addr] != nil || a.isBlocked(c.Addr) || c.Addr.IsValid() && p.overlaps != ""
+		taken := a.owners[c.Addr] != nil && cmp.Or(a.poolOf(c.Addr), p) == p
+		d.Used[c.Addr] = taken || !p.Deleting && len(p.DHCP.Subnets) > 0 && (a.isBlocked(c.Addr) || p.overlaps != "")
 	}
 	waiting, counted := a.queues[topic{}], map[*space]int{}
 	if waiting == nil {
@@ -109,7 +117,7 @@ func (a *Allocator) Demand(pool string) Demand {
 	}
 	waiting.Ascend(func(w waiter) bool {
 		for _, f := range w.more.request.Families {
-			if w.awaitsLease(p, f) && (p.MaxPerNamespace == 0 || counted[w.space] < p.MaxPerNamespace) {
+			if _, leases := p.DHCP.Subnet(f); leases && w.awaitsLease(p, f) && (p.MaxPerNamespace == 0 || counted[w.space] < p.MaxPerNamespace) {
 				counted[w.space]++
 				d.Lacking[f]++
 			}

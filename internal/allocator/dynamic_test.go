@@ -96,3 +96,28 @@ func TestDynamicPoolsYield(t *testing.T) {
 		t.Errorf("overlaps: %v", got)
 	}
 }
+
+// A pool that has to lease an address first comes before one with a free address only by its priority.
+func TestWaitingForALease(t *testing.T) {
+	for priority, want := range []lb.Reason{lb.ReasonAssigned, lb.ReasonAwaitingLease} {
+		a := New()
+		a.SetPools(append(inNetwork(0), lb.Pool{Name: "dhcp", AutoAssign: true, Priority: priority, DHCP: lb.DHCP{Max: 1, Subnets: []netip.Prefix{network(9)}}}))
+		d, _ := a.Allocate(lb.Request{Holder: svc("a", "s"), Families: []lb.Family{lb.IPv6}}, time.Time{})
+		if demand := a.Demand("dhcp"); d.Reason() != want || demand.Lacking[lb.IPv6] != priority {
+			t.Errorf("priority %d: %v, demand %v", priority, d, demand)
+		}
+	}
+}
+
+// A new pool with the same interface IDs moves no Service that names one.
+func TestNamedInterfaceIDStays(t *testing.T) {
+	a, first := New(), inNetwork(5)[0]
+	first.Name, first.Ranges = "first", first.Ranges[1:]
+	for _, pools := range [][]lb.Pool{inNetwork(0), append(inNetwork(0), first)} {
+		a.SetPools(pools)
+		d, _ := a.Allocate(lb.Request{Holder: svc("a", "s"), Families: []lb.Family{lb.IPv6}, Addresses: []netip.Addr{netip.MustParseAddr("::2")}}, time.Time{})
+		if !d.Met || d.Grants[0].Pool != "lan" {
+			t.Error(d)
+		}
+	}
+}

@@ -71,17 +71,20 @@ func TestHold(t *testing.T) {
 	}
 }
 
-// replying answers every request with these bytes and the request's transaction ID.
-type replying []byte
+// replying answers every request with these messages and the request's transaction ID.
+type replying [][]byte
 
 func (r replying) Exchange(_ context.Context, p rawip.Packet, _ uint16, _ time.Duration, accept func(rawip.Packet) bool) error {
-	reply, from, to := append(make([]byte, rawip.UDPHeader), r...), rawip.UDPHeader+4, rawip.UDPHeader+8
+	from, to := rawip.UDPHeader+4, rawip.UDPHeader+8
 	if p.To.Is6() {
 		from, to = rawip.UDPHeader+1, rawip.UDPHeader+4
 	}
-	copy(reply[min(from, len(reply)):], p.Payload[from:to])
-	if accept(rawip.Packet{Payload: reply}) {
-		return nil
+	for _, b := range r {
+		reply := append(make([]byte, rawip.UDPHeader), b...)
+		copy(reply[min(from, len(reply)):], p.Payload[from:to])
+		if accept(rawip.Packet{Payload: reply}) {
+			return nil
+		}
 	}
 	return rawip.ErrNoReply
 }
@@ -98,8 +101,16 @@ func FuzzReply(f *testing.F) {
 	reply := v6.message(dhcpv6.MessageTypeReply, v6.subnet.Addr(), &dhcpv6.DUIDUUID{})
 	reply.Options.OneIANA().Options.OneAddress().ValidLifetime = time.Second
 	f.Add(reply.ToBytes())
+	valid := ack.ToBytes()
+	ack.UpdateOption(dhcpv4.OptMessageType(dhcpv4.MessageTypeNak))
+	v4.link, v6.link = replying{ack.ToBytes(), valid}, replying{v6.message(dhcpv6.MessageTypeReply, netip.Addr{}, &dhcpv6.DUIDUUID{}).ToBytes(), reply.ToBytes()}
+	for a, p := range map[netip.Addr]protocol{addressOf(ack.YourIPAddr): v4, v6.subnet.Addr(): v6} {
+		if l, err := p.renew(f.Context(), a); err != nil || l.addr != a {
+			f.Errorf("another server refuses %s first: %v, %v", a, l.addr, err)
+		}
+	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		v4.link, v6.link = replying(b), replying(b)
+		v4.link, v6.link = replying{b}, replying{b}
 		for subnet, p := range map[netip.Prefix]protocol{v4.subnet: v4, v6.subnet: v6} {
 			for _, ask := range []func(context.Context, netip.Addr) (lease, error){p.acquire, p.renew} {
 				if l, err := ask(t.Context(), subnet.Addr()); err == nil && (!subnet.Contains(l.addr) || l.renewAfter() < time.Second) {

@@ -71,15 +71,23 @@ func (c client4) message(kind dhcpv4.MessageType, addr netip.Addr) *dhcpv4.DHCPv
 	return m
 }
 
-// exchange returns the first usable reply of one of the kinds, and the server or relay that has sent it.
+// exchange returns a reply of one of the kinds, and the server or relay that has sent it. A refusal or another
+// address than the requested one counts only after the timeout: the server of the lease may not be the fastest.
 func (c client4) exchange(ctx context.Context, m *dhcpv4.DHCPv4, kinds ...dhcpv4.MessageType) (reply *dhcpv4.DHCPv4, from net.HardwareAddr, err error) {
 	err = c.link.Exchange(ctx, rawip.Datagram(rawip.Broadcast, anyClient, allServers, m.ToBytes()), dhcpv4.ClientPort, replyTimeout, func(p rawip.Packet) bool {
 		got, err := dhcpv4.FromBytes(p.Payload[rawip.UDPHeader:])
 		if err != nil || got.TransactionID != m.TransactionID || !slices.Contains(kinds, got.MessageType()) || !addressOf(got.ServerIdentifier()).Is4() {
 			return false
 		}
+		refusal := got.MessageType() == dhcpv4.MessageTypeNak
+		if !refusal && (!c.subnet.Contains(addressOf(got.YourIPAddr)) || got.IPAddressLeaseTime(0) == 0) {
+			return false
+		}
 		reply, from = got, p.MAC
-		return got.MessageType() == dhcpv4.MessageTypeNak || c.subnet.Contains(addressOf(got.YourIPAddr)) && got.IPAddressLeaseTime(0) > 0
+		return !refusal && (m.RequestedIPAddress() == nil || got.YourIPAddr.Equal(m.RequestedIPAddress()))
 	})
-	return reply, from, err
+	if reply == nil {
+		return nil, nil, err
+	}
+	return reply, from, nil
 }

@@ -51,24 +51,30 @@ func (c client6) packet(m *dhcpv6.Message) rawip.Packet {
 	return rawip.Datagram(rawip.MulticastMAC(allAgents.Addr()), netip.AddrPortFrom(c.source, dhcpv6.DefaultClientPort), allAgents, m.ToBytes())
 }
 
-// exchange returns the lease in the first reply of the kind; of several, that of want. It ignores offers without one.
+// exchange returns the lease in a reply of the kind. As with DHCPv4, a refusal or another address than want counts
+// only after the timeout.
 func (c client6) exchange(ctx context.Context, m *dhcpv6.Message, kind dhcpv6.MessageType, want netip.Addr) (l lease, server dhcpv6.DUID, err error) {
+	refused := false
 	err = c.link.Exchange(ctx, c.packet(m), dhcpv6.DefaultClientPort, replyTimeout, func(p rawip.Packet) bool {
 		reply, err := dhcpv6.MessageFromBytes(p.Payload[rawip.UDPHeader:])
 		if err != nil || reply.MessageType != kind || reply.TransactionID != m.TransactionID || reply.Options.ServerID() == nil {
 			return false
 		}
-		server = reply.Options.ServerID()
+		refused = kind == dhcpv6.MessageTypeReply
 		for _, ia := range reply.Options.IANA() {
 			for _, a := range ia.Options.Addresses() {
 				if addr := addressOf(a.IPv6Addr); c.subnet.Contains(addr) && a.ValidLifetime > 0 && (!l.addr.IsValid() || addr == want) {
+					server = reply.Options.ServerID()
 					l = lease{addr: addr, server: p.From, lifetime: a.ValidLifetime, t1: ia.T1, release: c.packet(c.message(dhcpv6.MessageTypeRelease, addr, server))}
 				}
 			}
 		}
-		return l.addr.IsValid() || kind == dhcpv6.MessageTypeReply
+		return l.addr.IsValid() && (!want.IsValid() || l.addr == want)
 	})
-	if err == nil && !l.addr.IsValid() {
+	switch {
+	case l.addr.IsValid():
+		err = nil
+	case refused:
 		err = errRefused
 	}
 	return l, server, err

@@ -18,6 +18,7 @@ import (
 type PoolSet struct {
 	pools    []lb.Pool // active ones before those that overlap with one
 	retiring map[netip.Addr]string
+	clients  []lb.DHCPClient // also of invalid pools, whose leases must not be released
 }
 
 // NewPoolSet returns the set of these pools, with the addresses that are retiring according to
@@ -28,6 +29,8 @@ func NewPoolSet(pools []v1alpha1.IPAddressPool) PoolSet {
 		for _, a := range Retiring(&pools[i]) {
 			s.retiring[a] = pools[i].Name
 		}
+		dhcp, _, _ := poolLeases(&pools[i])
+		s.clients = append(s.clients, dhcp.Clients...)
 		if p, err := Pool(&pools[i]); err == nil {
 			s.pools = append(s.pools, p)
 		}

@@ -78,20 +78,13 @@ func PoolVersion(p *v1alpha1.IPAddressPool) string {
 }
 
 // DHCPClients returns the leases of all pools.
-func (s PoolSet) DHCPClients() (out []lb.DHCPClient) {
-	for i := range s.pools {
-		out = append(out, s.pools[i].DHCP.Clients...)
-	}
-	return out
-}
+func (s PoolSet) DHCPClients() []lb.DHCPClient { return s.clients }
 
 // DHCPClient returns the lease of an address, if it has one.
 func (s PoolSet) DHCPClient(a netip.Addr) (lb.DHCPClient, bool) {
-	for i := range s.pools {
-		for _, c := range s.pools[i].DHCP.Clients {
-			if c.Addr == a {
-				return c, true
-			}
+	for _, c := range s.clients {
+		if c.Addr == a {
+			return c, true
 		}
 	}
 	return lb.DHCPClient{}, false

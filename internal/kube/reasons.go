@@ -43,6 +43,20 @@ var ReasonSections = []lb.ReasonSection{
 			Fix:     "check spec.prefixFrom, and that the nodes accept router advertisements although they forward (net.ipv6.conf.INTERFACE.accept_ra=2)",
 		},
 		{
+			Name:    v1alpha1.ReasonTooManyPrefixes,
+			Code:    "FL3021",
+			On:      "IPAddressPool Ready",
+			Meaning: "the nodes have more than three preferred prefixes, and the pool does not use the newest",
+			Fix:     "have the router deprecate old prefixes, or shorten their preferred lifetime there; or find the host that advertises the others",
+		},
+		{
+			Name:    v1alpha1.ReasonLeaseUnusable,
+			Code:    "FL3022",
+			On:      "IPAddressPool Ready",
+			Meaning: "a DHCP server has leased an address that a node, a router or another pool has. No Service gets it",
+			Fix:     "remove the address from the range of the DHCP server",
+		},
+		{
 			Name:    v1alpha1.ReasonDisabled,
 			Code:    "FL3004",
 			On:      "IPAddressPool Ready",

@@ -91,11 +91,14 @@ func exampleProviderPrefix(t *testing.T, c *corner) {
 	// One node's prefix does not count. That of the router gives every Service a second address.
 	c.ip(t, c.Node("n3"), "addr add 2001:db8:bad::3/64 dev eth0 nodad")
 	c.advertisePrefix(t, next, time.Hour)
-	c.has(t, web, next+"1000", old+"1000")
-	c.has(t, sharer, next+"1000", old+"1000")
-	c.has(t, dns, "172.30.0.105", next+"1053", old+"1053")
-	c.reserved(t, claim, "lan", next+"1001")
-	served(t, c.Client, ingress(web)[0])
+	c.has(t, web, old+"1000", next+"1000")
+	c.has(t, sharer, old+"1000", next+"1000")
+	c.has(t, dns, "172.30.0.105", old+"1053", next+"1053")
+	served(t, c.Client, ingress(web)[1])
+	t.Run("another pool with a second address", func(t *testing.T) {
+		c.pool(t, "static", next+"1000/128")
+		c.refused(t, c.service(t, "rival", onlyIPv6, fromPool("static"), externalIPs(next+"1053")), "Exhausted")
+	})
 
 	// The old prefix is deprecated while no controller runs.
 	must(t, c.Process("controller").Stop(t.Context()))
@@ -103,6 +106,8 @@ func exampleProviderPrefix(t *testing.T, c *corner) {
 	c.startController(t)
 	c.untilPrints(t, []string{"explain", "pool", "lan"}, old+"/64, Deprecated")
 	c.plugin(t, "explain", "pool", "lan")
+	c.reserved(t, claim, "lan", next+"1001")
+	c.has(t, dns, "172.30.0.105", next+"1053", old+"1053")
 	c.has(t, c.service(t, "late", onlyIPv6), next+"1002")
 	c.has(t, web, next+"1000", old+"1000")
 	if r := probe.Stop(); lost(r) > 0 || r.Answered == 0 {

@@ -101,7 +101,7 @@ func (l *Ledger) Decide(svc *corev1.Service, req lb.Request) (d lb.Decision, isU
 			l.fresh[g.Addr] = true
 		}
 	}
-	return l.alloc.InAllPrefixes(d, had), false
+	return l.inAllPrefixes(svc, d), false
 }
 
 // Peek returns the decision of Decide for a Service that Restore has read, and changes nothing.
@@ -129,7 +129,7 @@ func (l *Ledger) Keep(svc *corev1.Service, req lb.Request) (d lb.Decision, isUnm
 		l.waiting[req.Holder] = lb.ReasonInvalidRequest
 		return lb.Decision{}, false
 	}
-	return l.alloc.InAllPrefixes(l.decide(req, l.alloc.Keep), kube.IngressAddresses(svc)), false
+	return l.inAllPrefixes(svc, l.decide(req, l.alloc.Keep)), false
 }
 
 // DecideClaim decides about the claim's request. boundTo is the Service that uses its addresses, or
@@ -198,6 +198,7 @@ func (l *Ledger) Release(key lb.Holder) []lb.Grant {
 	l.wake(l.alloc.Release(key, l.now()))
 	l.used(had)
 	if key.Kind == lb.KindService {
+		l.occupy(prefixesSource(key), nil)
 		l.unmanaged.remove(lb.ServiceKey{Namespace: key.Namespace, Name: key.Name})
 	}
 	return had

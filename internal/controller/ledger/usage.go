@@ -1,6 +1,9 @@
 package ledger
 
 import (
+	"fmt"
+	"net/netip"
+
 	"github.com/fairlead-lb/fairlead/internal/allocator"
 	"github.com/fairlead-lb/fairlead/internal/lb"
 )
@@ -54,4 +57,17 @@ func (l *Ledger) Demand(pool string) allocator.Demand {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.alloc.Demand(pool)
+}
+
+// ObstacleTo returns why a lease of the address must not be added to the pool, or "".
+func (l *Ledger) ObstacleTo(pool string, a netip.Addr) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if other, ok := l.alloc.PoolOf(a); ok && other != pool {
+		return fmt.Sprintf("pool %q has the address", other)
+	}
+	if blocks := l.occupied.blocks(a); len(blocks) > 0 && blocks[0].Unusable() {
+		return blocks[0].String()
+	}
+	return ""
 }

@@ -76,12 +76,21 @@ func (c *Controller) followPrefixes(pool *v1alpha1.IPAddressPool, v *view.Live, 
 			seen = append(seen, prefixesOn(from, v.Speakers[nodes[i].Name].Interfaces))
 		}
 	}
-	var ok bool
-	if pool.Status.Prefixes, ok = nextPrefixes(pool.Status.Prefixes, agreed(seen), c.now()); ok {
-		return nil
+	states, preferred := agreed(seen, pool.Status.Prefixes), 0
+	for _, state := range states {
+		if state == v1alpha1.PrefixPreferred {
+			preferred++
+		}
 	}
-	return &lb.Fault{Reason: v1alpha1.ReasonNoPrefix, Message: fmt.Sprintf("the selected nodes (%d) have no common preferred /64 in %s on %s; Services keep their addresses",
-		len(seen), globalUnicast, cmp.Or(string(from.Interface), "the interface of their IPv6 default route"))}
+	if preferred == 0 { // as while the provider is down
+		return &lb.Fault{Reason: v1alpha1.ReasonNoPrefix, Message: fmt.Sprintf("the selected nodes (%d) have no common preferred /64 in %s on %s; Services keep their addresses",
+			len(seen), globalUnicast, cmp.Or(string(from.Interface), "the interface of their IPv6 default route"))}
+	}
+	pool.Status.Prefixes = nextPrefixes(pool.Status.Prefixes, states, c.now())
+	if preferred > maxLivePrefixes {
+		return &lb.Fault{Reason: v1alpha1.ReasonTooManyPrefixes, Message: fmt.Sprintf("the nodes have %d preferred prefixes, and only the first %d are used", preferred, maxLivePrefixes)}
+	}
+	return nil
 }
 
 func (c *Controller) followLeases(pool *v1alpha1.IPAddressPool, dhcp *lb.DHCP, v *view.Live) (fault *lb.Fault) {
@@ -89,6 +98,10 @@ func (c *Controller) followLeases(pool *v1alpha1.IPAddressPool, dhcp *lb.DHCP, v
 	for _, l := range dhcp.Clients {
 		switch o, _ := v.Observed(lb.Subject{Addr: l.Addr, ClientID: l.ID}); {
 		case l.Subnet.Contains(o.Leased) && o.Leased != l.Addr:
+			if why := c.ledger.ObstacleTo(pool.Name, o.Leased); why != "" {
+				fault = &lb.Fault{Reason: v1alpha1.ReasonLeaseUnusable, Message: fmt.Sprintf("the DHCP server has leased %s to %s, but %s", o.Leased, l.ID, why)}
+				continue
+			}
 			leased[l.ID] = o.Leased.String()
 		case o.Reason.Failed():
 			fault = &lb.Fault{Reason: o.Reason.String(), Message: fmt.Sprintf("lease %s on %s: %s", l.ID, o.Node, o.Message)}

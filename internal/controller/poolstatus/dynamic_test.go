@@ -57,8 +57,8 @@ func TestPrefixes(t *testing.T) {
 		{"it is back with another", "ef", "e", 0, "Accepted", "f Preferred e Deprecated"},
 		{"the node keeps the old one", "ef", "e", retireTime, "Accepted", "f Preferred e Expired"},
 		{"and still does", "ef", "e", time.Hour, "Accepted", "f Preferred e Expired"},
-		{"a flood", "123456789f", "", 0, "Accepted", "1 Preferred 2 Preferred f Preferred e Expired"},
-		{"the first returns", "e", "", 0, "Accepted", "e Preferred 1 Expired 2 Expired f Expired"},
+		{"a flood", "123456789f", "", 0, "TooManyPrefixes", "f Preferred 1 Preferred 2 Preferred e Expired"},
+		{"the first returns", "e", "", 0, "Accepted", "e Preferred f Expired 1 Expired 2 Expired"},
 	} {
 		s.Status.Interfaces[0].Addresses, s.Status.Interfaces[0].Deprecated = append(subnets(step.has), "fd00::1/64"), subnets(step.deprecated)
 		o.report(s)
@@ -80,7 +80,7 @@ func TestPrefixes(t *testing.T) {
 }
 
 func TestHalfOfTheNodesMustHaveAPrefix(t *testing.T) {
-	got := agreed([]map[string]bool{{"new": true, "old": false}, {"new": true}, {"old": true, "odd": true}, {}, {}, {}})
+	got := agreed([]map[string]bool{{"new": true, "old": false}, {"new": true}, {"old": true, "odd": true}, {}, {}, {}}, nil)
 	if want := (map[string]v1alpha1.PrefixState{"new": v1alpha1.PrefixPreferred, "old": v1alpha1.PrefixDeprecated}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -120,7 +120,10 @@ func TestLeases(t *testing.T) {
 	o.ledger.Gone(kube.Key(a))
 	serve("one is left", "1 [192.0.2.2]")
 
-	s.Status.Observations[0].Reason = "LeaseLost"
+	s.Status.Observations[0].Leased = "192.0.2.11"
+	o.report(s)
+	o.expect(pool, "the address of a node", "LeaseUnusable", "node n1")
+	s.Status.Observations[0].Reason, s.Status.Observations[0].Leased = "LeaseLost", ""
 	o.report(s)
 	o.expect(pool, "lost", "LeaseLost", "on n1")
 	o.edit(pool, func(s *v1alpha1.IPAddressPoolSpec) {

@@ -50,9 +50,9 @@ func withSubnetID(from *v1alpha1.PrefixFrom, subnet netip.Prefix) netip.Prefix {
 	return netip.PrefixFrom(netip.AddrFrom16(b), lb.SubnetBits)
 }
 
-// agreed returns the states of the networks that at least half of the nodes with any network have. So neither
-// one odd node nor the last status of a failed one renumbers Services.
-func agreed(nodes []map[string]bool) map[string]v1alpha1.PrefixState {
+// agreed returns the states of the networks that half of the nodes with any network have; for a new one, more than
+// half. So neither one odd node nor the last status of a failed one renumbers Services.
+func agreed(nodes []map[string]bool, last []v1alpha1.PoolPrefix) map[string]v1alpha1.PrefixState {
 	voters, have, prefer := 0, map[string]int{}, map[string]int{}
 	for _, networks := range nodes {
 		voters += min(1, len(networks))
@@ -65,7 +65,7 @@ func agreed(nodes []map[string]bool) map[string]v1alpha1.PrefixState {
 	out := map[string]v1alpha1.PrefixState{}
 	for network, n := range have {
 		switch {
-		case 2*prefer[network] >= voters:
+		case 2*prefer[network] > voters, 2*prefer[network] == voters && stateOf(last, network) == v1alpha1.PrefixPreferred:
 			out[network] = v1alpha1.PrefixPreferred
 		case 2*n >= voters:
 			out[network] = v1alpha1.PrefixDeprecated
@@ -74,15 +74,19 @@ func agreed(nodes []map[string]bool) map[string]v1alpha1.PrefixState {
 	return out
 }
 
-// nextPrefixes returns status.prefixes, the newest preferred one first. If the nodes prefer none, as while the
-// provider is down, nothing changes and ok is false.
-func nextPrefixes(last []v1alpha1.PoolPrefix, seen map[string]v1alpha1.PrefixState, now time.Time) (next []v1alpha1.PoolPrefix, ok bool) {
-	if !slices.Contains(slices.Collect(maps.Values(seen)), v1alpha1.PrefixPreferred) {
-		return last, false
+// stateOf returns the state of the network in the list, or "".
+func stateOf(list []v1alpha1.PoolPrefix, network string) v1alpha1.PrefixState {
+	if i := slices.IndexFunc(list, func(p v1alpha1.PoolPrefix) bool { return p.Prefix == network }); i >= 0 {
+		return list[i].State
 	}
-	next = slices.Clone(last)
+	return ""
+}
+
+// nextPrefixes returns status.prefixes. The first stays the same while it is preferred. seen has a preferred one.
+func nextPrefixes(last []v1alpha1.PoolPrefix, seen map[string]v1alpha1.PrefixState, now time.Time) []v1alpha1.PoolPrefix {
+	next := slices.Clone(last)
 	for _, network := range slices.Sorted(maps.Keys(seen)) {
-		if seen[network] == v1alpha1.PrefixPreferred && !slices.ContainsFunc(last, func(p v1alpha1.PoolPrefix) bool { return p.Prefix == network }) {
+		if seen[network] == v1alpha1.PrefixPreferred && stateOf(last, network) == "" {
 			next = append(next, v1alpha1.PoolPrefix{Prefix: network})
 		}
 	}
@@ -105,7 +109,7 @@ func nextPrefixes(last []v1alpha1.PoolPrefix, seen map[string]v1alpha1.PrefixSta
 		}
 	}
 	slices.SortStableFunc(next, func(x, y v1alpha1.PoolPrefix) int {
-		return cmp.Or(slices.Index(order, x.State)-slices.Index(order, y.State), y.Since.Compare(x.Since.Time))
+		return slices.Index(order, x.State) - slices.Index(order, y.State)
 	})
-	return next[:min(len(next), maxPrefixes)], true
+	return next[:min(len(next), maxPrefixes)]
 }

@@ -52,6 +52,9 @@ func resultOf(v *view.Live, s lb.Subject, prefix, missing string) lb.Result {
 	if !ok {
 		return notObserved(missing)
 	}
+	if o.Leased.IsValid() { // the Service gets that in a moment, unless the pool's condition says why not
+		o.Reason, o.Message = lb.ReasonLeaseLost, fmt.Sprintf("the DHCP server has leased %s instead", o.Leased)
+	}
 	return lb.Result{Reason: o.Reason, Message: fmt.Sprintf("%s %s: %s", prefix, o.Node, o.Message)}
 }
 
