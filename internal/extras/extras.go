@@ -60,7 +60,7 @@ func (r *Runner) Apply(planned plan.Tasks, interfaces []netif.Interface) {
 	r.Set(tasks, func(t task.Task) bool {
 		switch t := t.(type) {
 		case mdns.Task:
-			return t.Addresses != mdns.AddressesOf(planned.Hosts[t.Name])
+			return !t.Addresses.ReplacedBy(planned.Hosts[t.Name])
 		case dhcp.Task:
 			return !slices.ContainsFunc(planned.Clients, func(c lb.DHCPClient) bool { return c.ID == t.ID })
 		}

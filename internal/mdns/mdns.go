@@ -34,6 +34,12 @@ func AddressesOf(list []netip.Addr) (out Addresses) {
 	return out
 }
 
+// ReplacedBy reports whether announcing the next addresses removes these from caches: they have each family too.
+func (a *Addresses) ReplacedBy(next []netip.Addr) bool {
+	has := slices.ContainsFunc[[]netip.Addr]
+	return (has(next, netip.Addr.Is4) || !has(a[:], netip.Addr.Is4)) && (has(next, netip.Addr.Is6) || !has(a[:], netip.Addr.Is6))
+}
+
 // Task publishes one name on one interface.
 type Task struct {
 	lb.Hostname
@@ -86,6 +92,9 @@ type publisher struct {
 func (p *publisher) run(ctx context.Context, report func(lb.Result)) error {
 	for backoff := time.Second; ; {
 		rival, err := p.claim(ctx)
+		if task.Ended(ctx) { // also while probing: another node may have announced the name
+			return p.send(p.goodbye(), toAll)
+		}
 		if err != nil {
 			return err
 		}
@@ -99,9 +108,7 @@ func (p *publisher) run(ctx context.Context, report func(lb.Result)) error {
 		}
 		backoff = time.Second
 		report(lb.Result{Reason: lb.ReasonPublished, Message: "published on " + p.on})
-		if p.answer(ctx); task.Ended(ctx) {
-			return p.send(p.goodbye(), toAll)
-		}
+		p.answer(ctx)
 	}
 }
 

@@ -131,8 +131,8 @@ func FuzzMessage(f *testing.F) {
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		m := &message{from: netip.AddrPortFrom(group4, port)}
-		if m.Unpack(b) != nil {
+		m, ok := parse(b, netip.AddrPortFrom(group4, port))
+		if !ok {
 			return
 		}
 		inbox := make(chan *message, 1)

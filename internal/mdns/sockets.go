@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/miekg/dns"
 	"golang.org/x/sys/unix"
@@ -20,9 +21,13 @@ import (
 const (
 	port       = 5353
 	maxMessage = 9000 // RFC 6762, 17
-	// maxMessages limits what is read from a socket in a second. The kernel drops the rest of a flood.
-	maxMessages = 1000
-	inboxSize   = 16
+	// maxBytes limits what is parsed from a socket in a second, where a message counts at least minCost. The kernel
+	// drops the rest of a flood.
+	maxBytes, minCost = 200_000, 200
+	// maxLegacyReplies limits the replies by unicast on a link in a second. Those to forged senders wait for ARP, and
+	// would fill the socket's buffer.
+	maxLegacyReplies = 20
+	inboxSize        = 16
 )
 
 var (
@@ -45,6 +50,7 @@ type Sockets struct {
 type link struct {
 	conns   map[netip.Addr]*net.UDPConn // by group
 	inboxes map[string][]chan *message  // by name
+	legacy  *rate.Limiter
 }
 
 // subscribe delivers the messages about the name to the inbox.
@@ -53,7 +59,7 @@ func (s *Sockets) subscribe(on Link, name string, inbox chan *message) (*link, e
 	defer s.mu.Unlock()
 	l := s.links[on]
 	if l == nil {
-		l = &link{conns: map[netip.Addr]*net.UDPConn{}, inboxes: map[string][]chan *message{}}
+		l = &link{conns: map[netip.Addr]*net.UDPConn{}, inboxes: map[string][]chan *message{}, legacy: rate.NewLimiter(maxLegacyReplies, maxLegacyReplies)}
 		for group, works := range map[netip.Addr]bool{group4: on.IPv4, group6: on.IPv6} {
 			if !works {
 				continue
@@ -96,17 +102,23 @@ func (l *link) close() {
 
 // receive delivers messages until the socket is closed.
 func (s *Sockets) receive(l *link, conn *net.UDPConn) {
-	buf, limit := make([]byte, maxMessage), rate.NewLimiter(maxMessages, maxMessages)
-	for limit.Wait(context.Background()) == nil {
+	buf, limit := make([]byte, maxMessage), rate.NewLimiter(maxBytes, maxBytes)
+	for {
 		n, from, err := conn.ReadFromUDPAddrPort(buf)
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
-		m := &message{from: from}
-		if err == nil && m.Unpack(buf[:n]) == nil && m.Opcode == dns.OpcodeQuery && m.Rcode == dns.RcodeSuccess { // RFC 6762, 18
+		_ = limit.WaitN(context.Background(), max(n, minCost)) // it cannot fail
+		if m, ok := parse(buf[:max(n, 0)], from); ok {
 			s.deliver(l, m)
 		}
 	}
+}
+
+// parse accepts a message whose answers are followed by a record that cannot be parsed (RFC 6762, 6.1).
+func parse(b []byte, from netip.AddrPort) (m *message, ok bool) {
+	m = &message{from: from}
+	return m, (m.Unpack(b) == nil || len(m.Answer) > 0) && m.Opcode == dns.OpcodeQuery && m.Rcode == dns.RcodeSuccess // RFC 6762, 18
 }
 
 func (s *Sockets) deliver(l *link, m *message) {
@@ -131,6 +143,9 @@ func (s *Sockets) deliver(l *link, m *message) {
 
 // send sends a message to a host, or toAll. One family that works is enough.
 func (l *link) send(m *dns.Msg, to netip.AddrPort) error {
+	if to != toAll && !l.legacy.Allow() {
+		return nil
+	}
 	b, err := m.Pack()
 	if err != nil {
 		return err
@@ -138,6 +153,7 @@ func (l *link) send(m *dns.Msg, to netip.AddrPort) error {
 	sent, failure := false, errors.New("the interface has no address")
 	for _, group := range []netip.Addr{group6, group4} {
 		if conn, to := l.conns[group], cmp.Or(to, netip.AddrPortFrom(group, port)); conn != nil && to.Addr().Is4() == group.Is4() {
+			_ = conn.SetWriteDeadline(time.Now().Add(time.Second))
 			_, failure = conn.WriteToUDPAddrPort(b, to)
 			sent = sent || failure == nil
 		}

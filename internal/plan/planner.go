@@ -55,6 +55,7 @@ func (p *Planner) Make(s Snapshot) Plan {
 		}
 	}
 	p.lastTake = s.Take
+	p.revision += uint64(len(s.Moved))
 	plan := Plan{Records: map[netip.Addr]election.Record{}, Outcomes: p.targets.outcomes}
 	p.elect(&s, &plan)
 	plan.Announcements, plan.Standby, plan.Routes = p.announcements, p.kinds.standby.interfaces(), p.routes.update(p.bgpKinds)

@@ -22,14 +22,14 @@ type Tasks struct {
 	Clients []lb.DHCPClient
 }
 
-// Revision is incremented whenever the result of Tasks may change.
+// Revision is incremented whenever the result of Tasks may change, except by Snapshot.Disputed.
 func (p *Planner) Revision() uint64 { return p.revision }
 
 // Tasks returns the tasks of this node. s is the snapshot of the last plan. It costs nothing for Services without
 // Extras.
 func (p *Planner) Tasks(s *Snapshot, clients []lb.DHCPClient) Tasks {
-	out := Tasks{Probes: p.probes(s), Leases: p.leases(s, clients), Clients: clients}
-	out.Names, out.Hosts = p.names()
+	out := Tasks{Probes: p.probes(s), Leases: s.leases(clients), Clients: clients}
+	out.Names, out.Hosts = p.names(s)
 	return out
 }
 
@@ -50,13 +50,14 @@ func (s *Snapshot) InNetwork(network netip.Prefix) map[string]string {
 	return s.nodesWith(func(_ string, i netif.Interface) bool { return !i.Internal && i.Overlaps(network) })
 }
 
-// leases returns the leases of the addresses that this node owns, and its share of those without an owner.
-func (p *Planner) leases(s *Snapshot, clients []lb.DHCPClient) (out []lb.HeldLease) {
+// leases returns the leases of the addresses that this node owns or has owned last. One node of each subnet has
+// the others.
+func (s *Snapshot) leases(clients []lb.DHCPClient) (out []lb.HeldLease) {
 	for _, c := range clients {
 		able := s.InNetwork(c.Subnet)
-		holder := election.First(c.Subnet.Addr(), slices.Collect(maps.Keys(able)), "")
-		if t := p.targets.byAddr[c.Addr]; t != nil && able[t.owner] != "" {
-			holder = t.owner
+		holder := s.Records[c.Addr].Owner
+		if able[holder] == "" {
+			holder = election.First(c.Subnet.Addr(), slices.Collect(maps.Keys(able)), "")
 		}
 		if holder == s.Node {
 			out = append(out, lb.HeldLease{DHCPClient: c, Interface: able[holder]})
@@ -112,7 +113,7 @@ func (p *Planner) probes(s *Snapshot) (out []lb.Probe) {
 // names returns the names that this node publishes, and the addresses of all names. The owner of a Service's first
 // address publishes all of its addresses, as mDNS allows one responder for a name. Of Services with the same
 // name, the oldest has it, also while it is not announced.
-func (p *Planner) names() (own []lb.Hostname, hosts map[string][]netip.Addr) {
+func (p *Planner) names(s *Snapshot) (own []lb.Hostname, hosts map[string][]netip.Addr) {
 	named := slices.DeleteFunc(slices.Collect(p.targets.withExtras.Values()), func(as *lb.Assignment) bool { return as.Extras.Name == "" })
 	slices.SortFunc(named, olderFirst)
 	hosts = map[string][]netip.Addr{}
@@ -120,7 +121,7 @@ func (p *Planner) names() (own []lb.Hostname, hosts map[string][]netip.Addr) {
 	for _, as := range named {
 		var addrs []netip.Addr
 		for _, g := range as.Grants {
-			if p.targets.byAddr[g.Addr].group.Reason == 0 {
+			if p.targets.byAddr[g.Addr].group.Reason == 0 && !s.Disputed[g.Addr] {
 				addrs = append(addrs, g.Addr)
 			}
 		}

@@ -125,6 +125,7 @@ func (t Task) connect(ctx context.Context, mac net.HardwareAddr) error {
 		return rawip.Packet{MAC: mac, From: t.Link.Source, To: t.To.Addr(), Protocol: rawip.TCP, Payload: b}
 	}
 	var flags byte
+	t.Link.Asymmetric = t.Routed
 	err := t.Link.Exchange(ctx, segment(syn, seq), port, timeout, func(p rawip.Packet) bool {
 		if len(p.Payload) < headerLen {
 			return false

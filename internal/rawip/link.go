@@ -33,13 +33,16 @@ const maxPacket = 1500
 // Link is an interface with an address to send from. A socket is open only during an exchange, so other
 // traffic is not filtered in between.
 type Link struct {
-	Index     int
-	Name, MAC string
-	Source    netip.Addr
+	Index      int
+	Name, MAC  string
+	Source     netip.Addr
+	Asymmetric bool // replies may arrive on any interface
 }
 
 // LinkOf returns the Link of an interface.
-func LinkOf(i *netif.Interface, source netip.Addr) Link { return Link{i.Index, i.Name, i.MAC, source} }
+func LinkOf(i *netif.Interface, source netip.Addr) Link {
+	return Link{Index: i.Index, Name: i.Name, MAC: i.MAC, Source: source}
+}
 
 // Send sends a packet.
 func (l Link) Send(p Packet) error {
@@ -133,7 +136,14 @@ func (l Link) exchange(ctx context.Context, etherType int, b []byte, to net.Hard
 		return fmt.Errorf("open %s: %w", l.Name, err)
 	}
 	defer socket.Close()
-	if _, err := socket.WriteTo(b, &packet.Addr{HardwareAddr: to}); err != nil {
+	sender := socket
+	if l.Asymmetric && accept != nil {
+		if socket, err = packet.Listen(&net.Interface{}, packet.Datagram, etherType, &packet.Config{Filter: raw}); err != nil {
+			return fmt.Errorf("open all interfaces: %w", err)
+		}
+		defer socket.Close()
+	}
+	if _, err := sender.WriteTo(b, &packet.Addr{HardwareAddr: to}); err != nil {
 		return fmt.Errorf("send on %s: %w", l.Name, err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)

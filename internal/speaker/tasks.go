@@ -1,6 +1,8 @@
 package speaker
 
 import (
+	"maps"
+	"net/netip"
 	"time"
 
 	"github.com/fairlead-lb/fairlead/internal/netif"
@@ -15,6 +17,7 @@ const tasksShare = 50
 type tasks struct {
 	revision   uint64
 	interfaces []netif.Interface
+	disputed   map[netip.Addr]bool
 	notBefore  time.Time
 	deferred   bool // a turn at notBefore is scheduled
 }
@@ -23,10 +26,10 @@ type tasks struct {
 func (s *Speaker) updateTasks(snapshot *plan.Snapshot) {
 	t, now := &s.tasks, time.Now()
 	switch {
-	case t.revision == s.planner.Revision() && sameSlice(t.interfaces, s.host.interfaces):
+	case t.revision == s.planner.Revision() && sameSlice(t.interfaces, s.host.interfaces) && maps.Equal(t.disputed, snapshot.Disputed):
 	case !now.Before(t.notBefore):
 		s.Extras.Apply(s.planner.Tasks(snapshot, s.cluster.PoolSet().DHCPClients()), s.host.interfaces)
-		*t = tasks{revision: s.planner.Revision(), interfaces: s.host.interfaces, notBefore: now.Add(min(tasksShare*time.Since(now), time.Second))}
+		*t = tasks{revision: s.planner.Revision(), interfaces: s.host.interfaces, disputed: snapshot.Disputed, notBefore: now.Add(min(tasksShare*time.Since(now), time.Second))}
 	case !t.deferred:
 		t.deferred = true
 		s.wakeAfter(t.notBefore.Sub(now))

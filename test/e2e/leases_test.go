@@ -69,10 +69,10 @@ func exampleDHCP(t *testing.T, c *corner) {
 	c.plugin(t, "explain", "pool", "lan")
 	c.plugin(t, "explain", "service", "web", "-n", c.namespace)
 
-	must(t, c.Process("controller").Stop(t.Context()))
-	c.backend(t, web, "n2")
-	must(t, first.SetReady(t.Context(), false))
-	c.startController(t)
+	c.withoutController(t, func() {
+		c.backend(t, web, "n2")
+		must(t, first.SetReady(t.Context(), false))
+	})
 	c.observed(t, web, leased, "Leased", a[0].String()+" on n2", a[1].String()+" on n2")
 	c.networkIs(t, v1alpha1.ReasonChecksPassed)
 
@@ -120,4 +120,12 @@ func TestLeaseIsLost(t *testing.T) {
 	c.remove(t, pool)
 	untilLogged(t, v4, "DHCP4_RELEASE", "172.30.0.90")
 	untilLogged(t, v6, "DHCP6_RELEASE_NA", "fd30::90")
+}
+
+// withoutController calls f while no controller runs.
+func (c *corner) withoutController(t *testing.T, f func()) {
+	t.Helper()
+	must(t, c.Process("controller").Stop(t.Context()))
+	defer c.startController(t)
+	f()
 }

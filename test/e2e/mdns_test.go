@@ -154,6 +154,7 @@ func exampleMDNS(t *testing.T, c *corner) {
 	client.resolves(t, "nas.local", c.Node("n2").IPv4)
 	must(t, onNode.Stop(t.Context()))
 	c.observed(t, web, published, "Published", "nas.local")
+	untilResolved(t, c.Client, "nas.local", a...)
 
 	c.edit(t, &v1alpha1.IPAddressPool{ObjectMeta: meta1("lan")}, func(s *v1alpha1.IPAddressPoolSpec) { s.MDNS = v1alpha1.MDNSNone })
 	c.observed(t, web, published, "NameNotAllowed")

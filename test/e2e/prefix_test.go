@@ -83,10 +83,13 @@ func exampleProviderPrefix(t *testing.T, c *corner) {
 	c.has(t, dns, "172.30.0.105", old+"1053")
 	c.has(t, routed, "2001:db8:1:10::1")
 	sharer := c.service(t, "sharer", onlyIPv6, shares("key"), ports("TCP/81"))
+	c.has(t, sharer, old+"1000")
 	claim := c.claim(t, "kept", claimFamilies("IPv6"))
 	c.reserved(t, claim, "lan", old+"1001")
 	served(t, c.Client, ingress(web)[0])
 	probe := c.Client.ProbeUDP(netip.AddrPortFrom(ingress(web)[0], 80), patiently)
+	defer probe.Stop()
+	answered(t, probe, 1)
 
 	// One node's prefix does not count. That of the router gives every Service a second address.
 	c.ip(t, c.Node("n3"), "addr add 2001:db8:bad::3/64 dev eth0 nodad")
@@ -101,16 +104,16 @@ func exampleProviderPrefix(t *testing.T, c *corner) {
 	})
 
 	// The old prefix is deprecated while no controller runs.
-	must(t, c.Process("controller").Stop(t.Context()))
-	c.advertisePrefix(t, old, 0)
-	c.startController(t)
+	c.withoutController(t, func() {
+		c.advertisePrefix(t, old, 0)
+	})
 	c.untilPrints(t, []string{"explain", "pool", "lan"}, old+"/64, Deprecated")
 	c.plugin(t, "explain", "pool", "lan")
 	c.reserved(t, claim, "lan", next+"1001")
 	c.has(t, dns, "172.30.0.105", next+"1053", old+"1053")
 	c.has(t, c.service(t, "late", onlyIPv6), next+"1002")
 	c.has(t, web, next+"1000", old+"1000")
-	if r := probe.Stop(); lost(r) > 0 || r.Answered == 0 {
+	if r := probe.Stop(); lost(r) > 0 {
 		t.Errorf("a client of the old address: %v", r)
 	}
 	c.expirePrefix(t, old+"/64")

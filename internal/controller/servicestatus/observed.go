@@ -77,7 +77,7 @@ func probeResult(v *view.Live, as *lb.Assignment, a *view.Announcement) lb.Resul
 // nameResult returns the result of the node that publishes the name: the owner of the first address with one.
 func nameResult(v *view.Live, name string, addresses []announced) lb.Result {
 	for i := range addresses {
-		if a := &addresses[i].announcement; a.Layer2.Reason == 0 {
+		if a := &addresses[i].announcement; a.Layer2.Reason == 0 && a.Layer2.Why() != lb.ReasonConflict {
 			return resultOf(v, lb.Subject{Addr: a.Grant.Addr, Name: name}, name+".local from", "no node publishes "+name+".local yet")
 		}
 	}
@@ -114,6 +114,9 @@ func (o observed) setConditions(svc *corev1.Service) {
 func (c *Controller) recordFailures(before, after *corev1.Service) {
 	key, conditions := client.ObjectKeyFromObject(after), kube.Observed(after)
 	c.history.observe(key, conditions)
+	if after.ResourceVersion == before.ResourceVersion { // nothing was written
+		return
+	}
 	for _, is := range conditions {
 		was := meta.FindStatusCondition(before.Status.Conditions, is.Type)
 		if is.Status == metav1.ConditionFalse && (was == nil || was.Reason != is.Reason) && c.history.failureDue(key, c.now()) {
