@@ -153,6 +153,11 @@ func (a *Allocator) answer(h *holding, req *lb.Request, room []grant, now time.T
 	if last.pendingDecision != nil && slices.Equal(last.pendingDecision.Grants, d.Grants) {
 		d.Picked, d.Passed = last.pendingDecision.Picked, last.pendingDecision.Passed
 	}
+	for _, addr := range req.Preferred {
+		if len(next) > 0 && !has(next, addr) && a.poolOf(addr) != nil && len(req.Exact(lb.FamilyOf(addr))) == 0 {
+			d.Unused = append(d.Unused, addr)
+		}
+	}
 	d.Met = a.met(req, &d)
 	return d, next
 }

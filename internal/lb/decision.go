@@ -109,6 +109,8 @@ type Decision struct {
 	// Blocked are those of Grants that are in use elsewhere too, since they were assigned. The
 	// holder keeps them until the user requests others.
 	Blocked []Blocked
+	// Unused are preferred addresses in pools that the holder does not have.
+	Unused []netip.Addr
 	// Met says that the holder has every required address. One of a second family that is only
 	// preferred may be missing.
 	Met bool
@@ -164,6 +166,9 @@ func (d Decision) String() string {
 		parts = append(parts, head+": "+words(d.Refusals))
 	}
 	text := strings.Join(parts, ", ")
+	if len(d.Unused) > 0 {
+		text += fmt.Sprintf("; %s is only preferred and replaces no address: request it by the annotation fairlead.dev/loadBalancerIPs", joinAddrs(d.Unused))
+	}
 	for _, b := range d.Blocked {
 		text += "; " + b.String()
 	}

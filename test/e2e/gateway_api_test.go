@@ -36,6 +36,7 @@ func TestAddressesOfGateways(t *testing.T) {
 		annotated(v1alpha1.AnnotationLoadBalancerIPs, "2001:db8:7::6")(envoy)
 	})
 	c.has(t, envoy, "192.0.2.65", "2001:db8:7::6")
+	c.untilService(t, envoy, assigned, true, "Assigned", "192.0.2.70 is only preferred")
 
 	c.pool(t, c.freshName("any"), "192.0.2.80/31")
 	c.has(t, c.service(t, "behind-nat", externalIPs("203.0.113.2")), "192.0.2.80")

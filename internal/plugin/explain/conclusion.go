@@ -61,7 +61,7 @@ func (r *ServiceReport) conclude(c *cluster.Cluster, svc *corev1.Service, d *clu
 	default:
 		r.announcement()
 	}
-	if r.State != Pending && len(d.Now.Refusals) > 0 { // as a second family that is only preferred
+	if r.State != Pending && len(d.Now.Refusals)+len(d.Now.Unused) > 0 { // as a second family that is only preferred
 		r.Notes = append(r.Notes, d.Now.String())
 	}
 }
