@@ -57,6 +57,9 @@ func parseCIDR(s string) (lb.Range, error) {
 		return lb.Range{}, fmt.Errorf("%s has host bits set; write %q", lb.Quote(s), p.Masked())
 	}
 	r := netipx.RangeOfPrefix(p)
+	if r.To().Is4In6() {
+		return lb.Range{}, fmt.Errorf("%s ends with the IPv4-mapped IPv6 addresses; write another network", lb.Quote(s))
+	}
 	return lb.Range{From: r.From(), To: r.To()}, nil
 }
 

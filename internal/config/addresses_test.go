@@ -92,6 +92,7 @@ func TestPoolRanges(t *testing.T) {
 
 // The printed form of a parsed range is parsed to the same range.
 func FuzzRange(f *testing.F) {
+	f.Add("::/80")
 	for _, s := range []string{"192.0.2.0/24", "192.0.2.1-192.0.2.9", "2001:db8::/64", "::-::1", "1.1.1.1", "::ffff:1.2.3.4-1.2.3.5"} {
 		f.Add(s)
 	}
