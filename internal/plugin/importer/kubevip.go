@@ -76,7 +76,7 @@ func (w *kubevipWork) pools() {
 		_, own := w.data[kubevipCIDR+namespace]
 		switch {
 		case w.data[key] == kubevipDHCP:
-			i.refuse(entry(key), "Fairlead does not get addresses by DHCP; remove a range from the DHCP server, and write an IPAddressPool with it")
+			i.refuse(entry(key), "leases cannot be imported; write an IPAddressPool with spec.dhcp, from which Services get new addresses")
 		case !cidr && own:
 			i.omit(entry(key), "kube-vip ignores it, as there is %s too; add it to that pool if it should be used", kubevipCIDR+namespace)
 		case !cidr && everywhere:

@@ -40,8 +40,8 @@ var kubevipFeatures = []struct{ prefix, text string }{
 	{"egress", "Fairlead does not change the source address of outgoing connections; keep kube-vip for this Service, or use an egress gateway of the CNI"},
 	{"upnp-", ""},
 	{"forwardUPNP", "Fairlead does not configure port forwarding by UPnP; add a rule on the router"},
-	{"ddns", "Fairlead does not get addresses by DHCP, nor names for them; use external-dns for the name"},
-	{"loadbalancerHostname", "Fairlead does not get addresses by DHCP; request an address of a pool"},
+	{"ddns", "Fairlead registers no names by DHCP; use external-dns, or the annotation fairlead.dev/mdns-name"},
+	{"loadbalancerHostname", "Fairlead registers no names by DHCP; use external-dns, or the annotation fairlead.dev/mdns-name"},
 	{"macvlanName", ""},
 	{"dhcp-broadcast", ""},
 }
@@ -130,7 +130,7 @@ func requestedAddresses(o *unstructured.Unstructured, i *item) (out []netip.Addr
 		case err != nil:
 			i.recordDifference(kubevipField(kubevipIPs), "%q is left out, it is not an IP address; request an address of a pool", s)
 		case a.IsUnspecified():
-			i.recordDifference(kubevipField(kubevipIPs), "%s stands for an address by DHCP, which Fairlead does not get; request an address of a pool", s)
+			i.recordDifference(kubevipField(kubevipIPs), "%s stands for an address by DHCP; request a pool with spec.dhcp instead", s)
 		default:
 			out = append(out, a.Unmap().WithZone(""))
 		}

@@ -63,7 +63,7 @@ spec:
   ipAddressPools:
   - kubevip-shop
 ---
-# difference: ConfigMap kube-system/kubevip: data.cidr-dev: not imported: Fairlead does not get addresses by DHCP; remove a range from the DHCP server, and write an IPAddressPool with it
+# difference: ConfigMap kube-system/kubevip: data.cidr-dev: not imported: leases cannot be imported; write an IPAddressPool with spec.dhcp, from which Services get new addresses
 ---
 # note: ConfigMap kube-system/kubevip: data.range-blog: not imported: kube-vip ignores it, as there is cidr-global, which it uses before any range; add it if it should be used
 ---

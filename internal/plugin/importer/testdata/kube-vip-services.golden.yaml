@@ -62,7 +62,7 @@ spec:
 # The Service gets annotations. --apply writes them; or run:
 #   kubectl annotate service --overwrite --namespace shop web fairlead.dev/loadBalancerIPs=192.168.0.10,2001:db8::10
 ---
-# difference: Service shop/dhcp: annotation kube-vip.io/loadbalancerIPs: 0.0.0.0 stands for an address by DHCP, which Fairlead does not get; request an address of a pool
-# difference: Service shop/dhcp: annotation kube-vip.io/loadbalancerHostname: Fairlead does not get addresses by DHCP; request an address of a pool
+# difference: Service shop/dhcp: annotation kube-vip.io/loadbalancerIPs: 0.0.0.0 stands for an address by DHCP; request a pool with spec.dhcp instead
+# difference: Service shop/dhcp: annotation kube-vip.io/loadbalancerHostname: Fairlead registers no names by DHCP; use external-dns, or the annotation fairlead.dev/mdns-name
 ---
 # difference: Service shop/ignored: annotation kube-vip.io/ignore: kube-vip ignores this Service, and Fairlead handles every Service without a class; recreate it with the loadBalancerClass of the load balancer that is to handle it
