@@ -93,7 +93,7 @@ func (p *publisher) run(ctx context.Context, report func(lb.Result)) error {
 	for backoff := time.Second; ; {
 		rival, err := p.claim(ctx)
 		if task.Ended(ctx) { // also while probing: another node may have announced the name
-			return p.send(p.goodbye(), toAll)
+			return p.send(p.withdrawal(), toAll)
 		}
 		if err != nil {
 			return err

@@ -116,7 +116,7 @@ func TestResponses(t *testing.T) {
 		}
 		stop(task.ErrEnded)
 		if got := s.responsesIn(time.Minute); len(got) != 1 || got[0].Answer[0].Header().Ttl != 0 {
-			t.Errorf("want a goodbye: %v", got)
+			t.Errorf("want a withdrawal: %v", got)
 		}
 	})
 }

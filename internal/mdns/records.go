@@ -61,8 +61,8 @@ func (h *host) announcement() *dns.Msg {
 	return m
 }
 
-// goodbye removes the records from caches (RFC 6762, 10.1).
-func (h *host) goodbye() *dns.Msg { return response(h.records(dns.TypeANY, dns.ClassINET, 0)) }
+// withdrawal removes the records from caches (RFC 6762, 10.1).
+func (h *host) withdrawal() *dns.Msg { return response(h.records(dns.TypeANY, dns.ClassINET, 0)) }
 
 // legacyReply answers a conventional DNS query (RFC 6762, 6.7).
 func (h *host) legacyReply(id uint16, q dns.Question) *dns.Msg {

@@ -21,8 +21,8 @@ const (
 	externalDNS                   = "sigs.k8s.io/external-dns@v0.20.0"
 )
 
-// beside starts a cluster without nodes, with Fairlead's controller, and builds a program to run beside that.
-func beside(t *testing.T, program string) (c *cluster, bin string) {
+// withProgram starts a cluster without nodes, with Fairlead's controller, and builds a program to run next to that.
+func withProgram(t *testing.T, program string) (c *cluster, bin string) {
 	t.Helper()
 	if !*integrations {
 		t.Skip("building the program takes minutes: run make test-integrations")
@@ -43,7 +43,7 @@ func beside(t *testing.T, program string) (c *cluster, bin string) {
 
 // The Services that Contour's provisioner creates get the addresses that their Gateways ask for.
 func TestContour(t *testing.T) {
-	c, bin := beside(t, contourModule+"/cmd/contour"+contourVersion)
+	c, bin := withProgram(t, contourModule+"/cmd/contour"+contourVersion)
 	examples := filepath.Join(moduleDir(t, contourModule+contourVersion), "examples")
 	c.kubectl(t, "apply", "--server-side", "-f", examples+"/contour/01-crds.yaml", "-f", examples+"/gateway/00-crds.yaml")
 	c.kubectl(t, "wait", "crd", "--all", "--for=condition=Established")
@@ -58,7 +58,7 @@ func TestContour(t *testing.T) {
 
 // external-dns publishes the addresses of an annotated Service, and follows a change.
 func TestExternalDNS(t *testing.T) {
-	c, bin := beside(t, externalDNS)
+	c, bin := withProgram(t, externalDNS)
 	p, err := c.ControlPlane.Start("external-dns", bin+"/external-dns", "--kubeconfig="+c.Kubeconfig(lab.Admin),
 		"--source=service", "--provider=inmemory", "--inmemory-zone=example.org", "--interval=1s")
 	must(t, err)

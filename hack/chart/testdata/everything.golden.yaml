@@ -923,6 +923,29 @@ spec:
         for: 5m
         labels:
           severity: critical
+      - alert: FairleadServiceUnreachable
+        annotations:
+          description: Probes from another node fail. See the condition fairlead.dev/Reachable
+            of the Service, and docs/reasons.md for how to fix {{ $labels.reason }}.
+          summary: '{{ $value }} Services are announced and not reachable: {{ $labels.reason
+            }}'
+        expr: sum by (reason) (fairlead_service_conditions{condition="fairlead.dev/Reachable",
+          status="False"}) > 0
+        for: 2m
+        labels:
+          severity: critical
+      - alert: FairleadLeaseFailing
+        annotations:
+          description: The DHCP server may lease their addresses to other hosts. See the
+            condition fairlead.dev/Leased of the Service, and docs/reasons.md for how
+            to fix {{ $labels.reason }}.
+          summary: 'The DHCP leases of {{ $value }} Services are not renewed: {{ $labels.reason
+            }}'
+        expr: sum by (reason) (fairlead_service_conditions{condition="fairlead.dev/Leased",
+          status="False"}) > 0
+        for: 5m
+        labels:
+          severity: warning
       - alert: FairleadNoCandidate
         annotations:
           description: Clients outside of the cluster cannot reach them. The condition
