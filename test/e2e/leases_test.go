@@ -85,7 +85,7 @@ func exampleDHCP(t *testing.T, c *corner) {
 	serverHas(0)
 }
 
-// With Kea: leases are renewed, lost while the server is away, and replaced if it returns with other addresses.
+// With Kea: leases are renewed by the next owner, lost while the server is away, and replaced if it returns with other addresses.
 func TestLeaseIsLost(t *testing.T) {
 	c := cluster.corner(t)
 	pool := c.poolWith(t, c.freshName("dhcp"), func(s *v1alpha1.IPAddressPoolSpec) { s.DHCP = &v1alpha1.DHCP{Subnets: []string{"192.0.2.0/24"}} })
@@ -98,21 +98,34 @@ func TestLeaseIsLost(t *testing.T) {
 	v4, v6 := c.startKea(t, 80, 80)
 	c.edit(t, pool, func(s *v1alpha1.IPAddressPoolSpec) { s.DHCP.Subnets = []string{lab.LAN4.String(), lab.LAN6.String()} })
 	c.observed(t, web, leased, "Leased", "172.30.0.80 on n1", "fd30::80 on n1")
-	for p, word := range map[*lab.Process]string{v4: "DHCP4_LEASE_ALLOC", v6: "DHCP6_LEASE_RENEW"} {
-		before := strings.Count(p.Tail(1000), word)
-		lab.Eventually(t, soon, func() error {
-			if strings.Count(p.Tail(1000), word) == before {
-				return fmt.Errorf("there is no further %s", word)
-			}
-			return nil
-		})
-	}
+	c.backend(t, web, "n2")
+	c.change(t, web, func() { annotated(v1alpha1.AnnotationMDNSName, "leased")(web) })
+	c.observed(t, web, published, "Published", "from n1")
+	t.Run("failover without the API server", func(t *testing.T) {
+		must(t, c.FreezeAPI())
+		defer func() {
+			must(t, c.ThawAPI())
+			(&bgpCorner{corner: c}).startSpeaker(t, "n1")
+			c.reviveController(t)
+		}()
+		must(t, c.speaker("n1").Kill())
+		untilResolved(t, c.Client, "leased.local", ingress(web)...)
+		for p, word := range map[*lab.Process]string{v4: "DHCP4_LEASE_ALLOC", v6: "DHCP6_LEASE_RENEW"} {
+			before := strings.Count(p.Tail(1000), word)
+			lab.Eventually(t, soon, func() error {
+				if strings.Count(p.Tail(1000), word) == before {
+					return fmt.Errorf("there is no further %s", word)
+				}
+				return nil
+			})
+		}
+	})
 
 	stopAll(t, v4, v6)
 	c.observed(t, web, leased, "LeaseLost", "the lease expired at")
 	v4, v6 = c.startKea(t, 90, 90)
 	c.untilEvent(t, web, "LeaseLost", "Fix: repair the DHCP server")
-	c.observed(t, web, leased, "Leased", "172.30.0.90 on n1", "fd30::90 on n1")
+	c.observed(t, web, leased, "Leased", "172.30.0.90 on", "fd30::90 on")
 	c.has(t, web, "172.30.0.90", "fd30::90")
 	served(t, c.Client, ingress(web)[0])
 
