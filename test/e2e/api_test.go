@@ -83,9 +83,9 @@ var refusals = []refusal{
 	// Ranges of addresses.
 	{"IPAddressPool", `addresses: null`, "spec.addresses", "the pool has no addresses; write addresses, prefixFrom or dhcp"},
 	{"IPAddressPool", `dhcp: {subnets: ["192.0.2.0/24"]}`, "spec.dhcp", "the DHCP server chooses the addresses"},
-	{"IPAddressPool", `addresses: null, dhcp: {subnets: [eth0]}`, "spec.dhcp.subnets", "not in CIDR notation"},
-	{"IPAddressPool", `addresses: null, dhcp: {subnets: ["192.0.2.0/24", "10.0.0.0/8"]}`, "spec.dhcp.subnets", "both subnets are of one family"},
-	{"IPAddressPool", `addresses: null, dhcp: {subnets: ["192.0.2.0/24"]}, excludes: ["192.0.2.1/32"]`, "spec.excludes", "applies only to addresses"},
+	{"IPAddressPool", `{addresses: null, dhcp: {subnets: [eth0]}}`, "spec.dhcp.subnets", "not in CIDR notation"},
+	{"IPAddressPool", `{addresses: null, dhcp: {subnets: ["192.0.2.0/24", "10.0.0.0/8"]}}`, "spec.dhcp.subnets", "both subnets are of one family"},
+	{"IPAddressPool", `{addresses: null, dhcp: {subnets: ["192.0.2.0/24"]}, excludes: ["192.0.2.1/32"]}`, "spec.excludes", "applies only to addresses"},
 	{"IPAddressPool", `prefixFrom: {range: "2001:db8::1-2001:db8::9"}`, "spec.prefixFrom.range", "is not a range of interface IDs"},
 	{"IPAddressPool", `prefixFrom: {range: "::1-::9", subnetID: 1}`, "spec.prefixFrom", "write both or neither"},
 	{"IPAddressPool", `prefixFrom: {range: "::1-::9", minLength: 56, subnetID: 256}`, "spec.prefixFrom.subnetID", "write a lower subnetID"},
@@ -245,7 +245,7 @@ var refusals = []refusal{
 
 	// Peers: who.
 	{"BGPPeer", `listenRange: 192.0.2.0/28`, "spec.listenRange", "write passive: true"},
-	{"BGPPeer", `peerAddress: null, passive: true, listenRange: 0.0.0.0/0`, "spec.listenRange", "is not a network of routers"},
+	{"BGPPeer", `{peerAddress: null, passive: true, listenRange: 0.0.0.0/0}`, "spec.listenRange", "is not a network of routers"},
 	{"BGPPeer", `peerAddress: null`, "spec.peerAddress", `write peerAddress, such as "192.0.2.1", or interface`},
 	{"BGPPeer", `interface: eth1`, "spec.interface", "both peerAddress and interface are set; set only one of them"},
 	{"BGPPeer", `defaultGateway: IPv4`, "spec.defaultGateway", "leave peerAddress, interface and vrf out"},
