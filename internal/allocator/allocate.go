@@ -154,7 +154,9 @@ func (a *Allocator) answer(h *holding, req *lb.Request, room []grant, now time.T
 		d.Picked, d.Passed = last.pendingDecision.Picked, last.pendingDecision.Passed
 	}
 	for _, addr := range req.Preferred {
-		if len(next) > 0 && !has(next, addr) && a.poolOf(addr) != nil && len(req.Exact(lb.FamilyOf(addr))) == 0 {
+		f := lb.FamilyOf(addr)
+		mayName := req.Claim == "" && req.Count == 0 && slices.Contains(req.Families, f) && len(req.Exact(f)) == 0
+		if mayName && len(next) > 0 && !has(next, addr) && a.poolOf(addr) != nil {
 			d.Unused = append(d.Unused, addr)
 		}
 	}

@@ -129,10 +129,7 @@ func (a *Allocator) Restore(req lb.Request, addrs []netip.Addr, retiring map[net
 	h := a.enter(req.Holder)
 	var had []grant
 	var conflicts []lb.Refusal
-	addrs = slices.Clone(addrs)
-	for i, addr := range addrs {
-		addrs[i] = a.current(addr, a.pools[retiring[addr]])
-	}
+	addrs = a.tracked(addrs, retiring)
 	a.resolve(&req, func(addr netip.Addr) bool { return slices.Contains(addrs, addr) })
 	for _, addr := range addrs {
 		p := a.origin(addr, retiring)

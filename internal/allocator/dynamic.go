@@ -19,6 +19,21 @@ func (a *Allocator) current(addr netip.Addr, p *pool) netip.Addr {
 	return addr
 }
 
+// tracked returns the addresses of a status that the allocator tracks: the current ones, without those in further
+// prefixes, even if another pool has these now. pools has their recorded pools.
+func (a *Allocator) tracked(addrs []netip.Addr, pools map[netip.Addr]string) (out []netip.Addr) {
+	for _, addr := range addrs {
+		p := a.pools[pools[addr]]
+		if p != nil {
+			if next, ok := p.Successor(addr); ok && slices.Contains(addrs, next) {
+				continue
+			}
+		}
+		out = append(out, a.current(addr, p))
+	}
+	return out
+}
+
 // resolve replaces the addresses that the request names by the current ones: those that the holder has, else those
 // of the first pool that admits it.
 func (a *Allocator) resolve(req *lb.Request, holds func(netip.Addr) bool) {
@@ -84,13 +99,26 @@ func (a *Allocator) InAllPrefixes(d lb.Decision, had []netip.Addr) lb.Decision {
 		for i, prefix := range slices.Concat(p.Prefixes.Preferred, p.Prefixes.Deprecated) {
 			other := g
 			other.Addr = lb.InPrefix(prefix, g.Addr)
-			isNew := i < len(p.Prefixes.Preferred) && a.poolOf(other.Addr) == nil && !slices.ContainsFunc(a.blocked[other.Addr], lb.Block.Unusable)
+			isNew := i < len(p.Prefixes.Preferred) && a.poolOf(other.Addr) == nil && !slices.ContainsFunc(a.blocked[other.Addr], func(b lb.Block) bool {
+				user := a.find(b.Service.Holder())
+				return !b.Named && (user == nil || !user.has(g.Addr))
+			})
 			if a.owners[other.Addr] == nil && (isNew || slices.Contains(had, other.Addr)) {
 				d.Grants, d.Picked = append(slices.Clip(d.Grants), other), append(slices.Clip(d.Picked), lb.ReasonKept)
 			}
 		}
 	}
 	return d
+}
+
+// CountsTo returns the pool that has the address, or from which it is retiring; "" if there is none.
+func (a *Allocator) CountsTo(addr netip.Addr) string {
+	for _, p := range a.order {
+		if p.retiring[addr] || p == a.poolOf(addr) {
+			return p.Name
+		}
+	}
+	return ""
 }
 
 // Demand is what a pool with spec.dhcp needs.

@@ -145,6 +145,7 @@ func (l *Ledger) adopt(svc *corev1.Service, retiring map[netip.Addr]string) {
 		req.Pool = "" // its address is not the requested one, so it still waits for that
 	}
 	l.restore(req, addrs, retiring, kube.RecordedPools(svc))
+	l.inAllPrefixes(svc, lb.Decision{Grants: l.alloc.Holds(req.Holder)})
 }
 
 // adoptClaim records the addresses that the claim has in its status.

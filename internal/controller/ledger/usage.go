@@ -63,7 +63,7 @@ func (l *Ledger) Demand(pool string) allocator.Demand {
 func (l *Ledger) ObstacleTo(pool string, a netip.Addr) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if other, ok := l.alloc.PoolOf(a); ok && other != pool {
+	if other := l.alloc.CountsTo(a); other != "" && other != pool {
 		return fmt.Sprintf("pool %q has the address", other)
 	}
 	if blocks := l.occupied.blocks(a); len(blocks) > 0 && blocks[0].Unusable() {
