@@ -1,6 +1,7 @@
 package bgp
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -134,7 +135,7 @@ func placeOf(p *lb.BGPPeer, router netip.Addr) (place, error) {
 	if p.Range.IsValid() {
 		from, router = p.Range, p.Range.Addr()
 	}
-	local := p.Source
+	local := cmp.Or(p.Source, ownAddressIn(p.Range))
 	if !local.IsValid() {
 		var err error
 		if local, err = sourceTo(router, p.VRF); err != nil {
@@ -269,7 +270,7 @@ func (ls *listeners) addCandidate(l *listener, c *net.TCPConn) {
 	k := &candidate{waiter: w, conn: c}
 	ls.candidates = append(ls.candidates, k)
 	if w.isRange() {
-		ls.changed()
+		ls.park(k)
 		return
 	}
 	ls.wg.Go(func() { ls.proveCandidate(l, k) })

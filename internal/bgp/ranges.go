@@ -3,10 +3,14 @@ package bgp
 import (
 	"net"
 	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/fairlead-lb/fairlead/internal/netif"
 )
 
 // A Caller is a host in the listen range of a peer that has connected, and has no peer of its own. Its connection
-// waits, unread, until Apply adds a passive peer with these addresses, or newer ones displace it.
+// waits, unread, until Apply adds a passive peer with these addresses, for at most openTimeout.
 type Caller struct {
 	Peer          string
 	Router, Local netip.Addr
@@ -41,6 +45,36 @@ func (l *listener) waiterFor(router netip.Addr) (found *waiter) {
 		}
 	}
 	return found
+}
+
+// ownAddressIn returns an address of this node in the network, if there is one.
+func ownAddressIn(network netip.Prefix) netip.Addr {
+	if !network.IsValid() {
+		return netip.Addr{}
+	}
+	all, _ := netif.Addresses() // the caller continues with the routing table
+	for _, a := range all {
+		if a.Stable && network.Contains(a.Addr) {
+			return a.Addr
+		}
+	}
+	return netip.Addr{}
+}
+
+// park has a candidate of a range wait, in place of an older one of its host. The caller holds ls.mu.
+func (ls *listeners) park(k *candidate) {
+	drop := func(match func(*candidate) bool) {
+		if i := slices.IndexFunc(ls.candidates, match); i >= 0 {
+			ls.dropCandidate(i)
+		}
+	}
+	drop(func(o *candidate) bool { return o != k && o.waiter == k.waiter && remoteOf(o.conn) == remoteOf(k.conn) })
+	time.AfterFunc(openTimeout, func() {
+		ls.mu.Lock()
+		defer ls.mu.Unlock()
+		drop(func(o *candidate) bool { return o == k && o.waiter.isRange() })
+	})
+	ls.changed()
 }
 
 // adoptCallers hands the waiting connections of its router to a new waiter, if they have its password. The caller

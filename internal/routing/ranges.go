@@ -32,12 +32,12 @@ func rangeOf(c bgp.Caller, peers []lb.BGPPeer) (lb.BGPPeer, bool) {
 }
 
 // update adds the routers that wait, and removes those that are gone. It reports whether that was any.
-func (cs callers) update(e engine, peers []lb.BGPPeer, now time.Time) (changed bool) {
+func (cs callers) update(e engine, wanted func() []lb.BGPPeer, now time.Time) (changed bool) {
 	waiting := e.Callers()
 	if len(cs)+len(waiting) == 0 {
 		return false
 	}
-	sessions, number := e.Sessions(), map[string]int{}
+	peers, sessions, number := wanted(), e.Sessions(), map[string]int{}
 	for c := range cs {
 		if slices.ContainsFunc(sessions, func(s bgp.Session) bool { return s.Peer == peerName(c) && s.State == bgp.Established }) {
 			cs[c] = now

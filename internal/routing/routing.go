@@ -113,11 +113,11 @@ func (r *Routes) Apply(wanted Wanted, routes plan.Routes, version uint64, interf
 	var wait time.Duration
 	gateways := r.gateways.next(interfaces)
 	now := r.now()
-	called := r.callers.update(r.engine, wanted.Peers, now)
+	called := r.callers.update(r.engine, func() []lb.BGPPeer { return gateways.resolve(wanted).Peers }, now)
 	if called || version != r.version || gateways != r.gateways || !routes.Same(r.drains.plan) || !r.due.IsZero() && !now.Before(r.due) {
 		var again time.Duration
 		r.rows, again = r.drains.step(routes, now)
-		r.version, r.gateways, r.wanted, r.due = version, gateways, gateways.resolve(r.callers.resolve(wanted)), time.Time{}
+		r.version, r.gateways, r.wanted, r.due = version, gateways, r.callers.resolve(gateways.resolve(wanted)), time.Time{}
 		if again > 0 {
 			r.due, wait = now.Add(again), again
 		}
