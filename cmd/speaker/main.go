@@ -166,7 +166,11 @@ func run(ctx context.Context, args []string, errs io.Writer) error {
 	// A speaker that runs from saved state is ready, so this check only fails if it is requested by
 	// its name: /readyz/api-server.
 	current := func(r *http.Request) error {
-		if a := running.Load(); len(r.URL.Path) > 1 && a != nil && a.RunsFromSavedState() {
+		switch a := running.Load(); {
+		case len(r.URL.Path) <= 1:
+		case a == nil:
+			return errors.New("the speaker waits for the API server")
+		case a.RunsFromSavedState():
 			return errors.New(kube.ReasonMeaning(v1alpha1.ReasonRunningFromSavedState))
 		}
 		return nil
