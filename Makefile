@@ -21,7 +21,7 @@ TRAEFIK ?= $(or $(shell command -v traefik),bin/traefik/bin/traefik)
 PLUGINS := linux-amd64 linux-arm64 darwin-amd64 darwin-arm64 windows-amd64
 
 .DEFAULT_GOAL := help
-.PHONY: help docs docs-serve build test demo lab-up lab-down lint generate verify fuzz bench bench-scale images clean deps assets unit simulate cover test-install golden helm story plugins soak e2e-kubernetes test-kernel test-kubeadm test-ingress test-integrations test-all
+.PHONY: help docs docs-serve build test demo lab-up lab-down lint generate verify fuzz bench bench-scale images clean deps assets unit simulate cover test-install golden helm story plugins soak e2e-kubernetes test-kernel test-kubeadm test-ingress test-integrations test-tcp-ao test-all
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -43,10 +43,10 @@ test: deps verify assets ## check everything: generated files, lint, unit, API s
 	@$(MAKE) --no-print-directory cover
 	@$(MAKE) --no-print-directory test-install
 	CGO_ENABLED=1 go test -race -timeout 1h -p 1 ./test/...
-	@echo "left out, and run by make test-all: test-kubeadm, test-ingress, test-integrations, test-kernel, e2e-kubernetes"
+	@echo "left out, and run by make test-all: test-kubeadm, test-ingress, test-integrations, test-tcp-ao, test-kernel, e2e-kubernetes"
 
 test-all: ## run make test and all suites that it leaves out; takes hours
-	for target in test test-kubeadm test-ingress test-integrations test-kernel e2e-kubernetes 'e2e-kubernetes ANNOUNCE=bgp' 'e2e-kubernetes PROXY=iptables'; do \
+	for target in test test-kubeadm test-ingress test-integrations test-tcp-ao test-kernel e2e-kubernetes 'e2e-kubernetes ANNOUNCE=bgp' 'e2e-kubernetes PROXY=iptables'; do \
 		$(MAKE) --no-print-directory $$target || exit 1; \
 	done
 	@echo "left out, as they run for as long as you choose: soak, simulate, fuzz"
@@ -87,6 +87,11 @@ e2e-kubernetes: deps assets ## run Kubernetes' own tests of Services; ANNOUNCE=b
 test-kernel: DEPS := --kernel
 test-kernel: deps assets ## run lab tests on another kernel: kube-proxy in IPVS mode, VRFs, bonds, VLANs, netem; SHORT=1 runs a few, FOCUS=regexp selects some
 	go test -count=1 -timeout 0 -v ./test/kernel -boot $(if $(SHORT),-short) $(if $(FOCUS),-focus='$(FOCUS)')
+
+# Go ignores directories whose names begin with an underscore.
+test-tcp-ao: deps assets ## build a kernel with TCP-AO, and test sessions with BIRD 3 on it
+	./hack/tcp-ao.sh bin/_tcp-ao
+	go test -count=1 -v -run TestTCPAO ./test/kernel -tcp-ao=$(CURDIR)/bin/_tcp-ao
 
 # A run has no time limit as a whole: each of its steps has one.
 soak: DEPS := --tests

@@ -57,6 +57,7 @@ type BGPPeer struct {
 // +kubebuilder:validation:XValidation:rule=`!has(self.nodeOverrides) || self.nodeOverrides.all(o, !has(o.sourceAddress) || has(self.peerAddress) && o.sourceAddress.contains(':') == self.peerAddress.contains(':'))`,fieldPath=`.nodeOverrides`,message=`each sourceAddress needs a peerAddress of its family; correct it, or leave it out`
 // +kubebuilder:validation:XValidation:rule=`!has(self.nodeOverrides) || !has(self.localASN) || self.nodeOverrides.all(o, !has(o.myASN))`,fieldPath=`.nodeOverrides`,message=`localASN would replace the myASN of these nodes; leave localASN out`
 // +kubebuilder:validation:XValidation:rule=`!has(self.listenRange) || has(self.passive) && self.passive && !has(self.peerAddress) && !has(self.interface) && !has(self.defaultGateway)`,fieldPath=`.listenRange`,message=`listenRange waits for routers to connect; write passive: true, and leave peerAddress, interface and defaultGateway out`
+// +kubebuilder:validation:XValidation:rule=`!has(self.tcpAO) || has(self.passwordSecret) && !has(self.listenRange) && !has(self.vrf)`,fieldPath=`.tcpAO`,message=`tcpAO needs a key, and one router in the main routing table; write passwordSecret, and leave listenRange and vrf out`
 type BGPPeerSpec struct {
 	// myASN is the cluster's own AS number. Example: 64512.
 	//
@@ -191,6 +192,12 @@ type BGPPeerSpec struct {
 	// +optional
 	PasswordSecret *PasswordSecret `json:"passwordSecret,omitempty"`
 
+	// tcpAO uses the password for the TCP Authentication Option (RFC 5925) instead of TCP
+	// MD5. The nodes need Linux 6.7 or later with CONFIG_TCP_AO.
+	//
+	// +optional
+	TCPAO *TCPAO `json:"tcpAO,omitempty"`
+
 	// bfdProfile is the name of the BFDProfile that monitors the path to the router
 	// (RFC 5880). Default: no BFD.
 	//
@@ -285,6 +292,29 @@ const (
 	DynamicASNInternal DynamicASN = "internal"
 	DynamicASNExternal DynamicASN = "external"
 )
+
+// TCPAO has the parameters of a key for TCP-AO (RFC 5925, 3.1).
+type TCPAO struct {
+	// algorithm is HMAC-SHA-1-96 or AES-128-CMAC-96 (RFC 5926).
+	//
+	// +required
+	// +kubebuilder:validation:Enum="HMAC-SHA-1-96";"AES-128-CMAC-96"
+	Algorithm string `json:"algorithm"`
+
+	// sendID is the key's ID in packets to the router. Default: 0.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=255
+	SendID int32 `json:"sendID,omitempty"`
+
+	// receiveID is the key's ID in packets from the router. Default: 0.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=255
+	ReceiveID int32 `json:"receiveID,omitempty"`
+}
 
 // PasswordSecret is a key of a Secret in the namespace in which Fairlead is
 // installed.

@@ -554,6 +554,35 @@ spec:
                     host; write a unicast address like "192.0.2.10" or "2001:db8::10"'''
                   rule: '!isIP(self) || !ip(self).isUnspecified() && self != ''255.255.255.255''
                     && !cidr(''224.0.0.0/4'').containsIP(self) && !cidr(''ff00::/8'').containsIP(self)'
+              tcpAO:
+                description: |-
+                  tcpAO uses the password for the TCP Authentication Option (RFC 5925) instead of TCP
+                  MD5. The nodes need Linux 6.7 or later with CONFIG_TCP_AO.
+                properties:
+                  algorithm:
+                    description: algorithm is HMAC-SHA-1-96 or AES-128-CMAC-96 (RFC
+                      5926).
+                    enum:
+                    - HMAC-SHA-1-96
+                    - AES-128-CMAC-96
+                    type: string
+                  receiveID:
+                    description: 'receiveID is the key''s ID in packets from the router.
+                      Default: 0.'
+                    format: int32
+                    maximum: 255
+                    minimum: 0
+                    type: integer
+                  sendID:
+                    description: 'sendID is the key''s ID in packets to the router.
+                      Default: 0.'
+                    format: int32
+                    maximum: 255
+                    minimum: 0
+                    type: integer
+                required:
+                - algorithm
+                type: object
               ttlSecurity:
                 description: |-
                   ttlSecurity drops packets whose TTL shows that they do not come from a
@@ -683,6 +712,11 @@ spec:
                 and leave peerAddress, interface and defaultGateway out'
               rule: '!has(self.listenRange) || has(self.passive) && self.passive &&
                 !has(self.peerAddress) && !has(self.interface) && !has(self.defaultGateway)'
+            - fieldPath: .tcpAO
+              message: tcpAO needs a key, and one router in the main routing table;
+                write passwordSecret, and leave listenRange and vrf out
+              rule: '!has(self.tcpAO) || has(self.passwordSecret) && !has(self.listenRange)
+                && !has(self.vrf)'
           status:
             description: status is the state of the sessions.
             properties:

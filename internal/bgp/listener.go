@@ -82,13 +82,13 @@ type place struct {
 type waiterSettings struct {
 	address, source netip.Addr
 	iface, vrf      string
-	password        lb.Secret
+	key             key
 	ttlSecurity     bool
 	rangeOf         string // name of the peer, if it has a listen range
 }
 
 func settingsOf(p *lb.BGPPeer) waiterSettings {
-	s := waiterSettings{address: p.Address, source: p.Source, iface: p.Interface, vrf: p.VRF, password: p.Password, ttlSecurity: p.TTLSecurity}
+	s := waiterSettings{address: p.Address, source: p.Source, iface: p.Interface, vrf: p.VRF, key: keyOf(p), ttlSecurity: p.TTLSecurity}
 	if p.Range.IsValid() {
 		s.rangeOf = p.Name
 	}
@@ -105,7 +105,7 @@ func (ls *listeners) addWaiter(p *lb.BGPPeer, at place, exchange func(*net.TCPCo
 		// The router may connect before this function has returned, so the password is set
 		// before the socket listens.
 		socket, err := listen(netip.AddrPortFrom(w.key.addr, ls.port), w.key.vrf, func(fd int) error {
-			return setPassword(fd, w.router, p.Password)
+			return keyOf(p).add(fd, w.router)
 		})
 		if err != nil {
 			return nil, refusedToListen(netip.AddrPortFrom(w.key.addr, ls.port), err)
@@ -113,7 +113,7 @@ func (ls *listeners) addWaiter(p *lb.BGPPeer, at place, exchange func(*net.TCPCo
 		l = &listener{socket: socket, waiters: map[*waiter]bool{}}
 		ls.open[w.key] = l
 		ls.wg.Go(func() { ls.accept(l) })
-	} else if err := l.control(func(fd int) error { return setPassword(fd, w.router, p.Password) }); err != nil {
+	} else if err := l.control(func(fd int) error { return keyOf(p).add(fd, w.router) }); err != nil {
 		return nil, err
 	}
 	l.waiters[w] = true
@@ -224,8 +224,8 @@ func (ls *listeners) removeLocked(w *waiter) {
 		delete(ls.open, w.key)
 		return
 	}
-	if !l.expects(w.router) { // otherwise the password belongs to the other waiter
-		_ = l.control(func(fd int) error { return setPassword(fd, w.router, "") })
+	if w.settings.key.isAO() || !l.expects(w.router) { // otherwise the password belongs to the other waiter
+		_ = l.control(func(fd int) error { return w.settings.key.remove(fd, w.router) })
 	}
 	_ = l.setMinTTL() // the remaining waiters may allow or need another value
 }

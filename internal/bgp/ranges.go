@@ -81,7 +81,7 @@ func (ls *listeners) park(k *candidate) {
 // holds ls.mu.
 func (ls *listeners) adoptCallers(l *listener, w *waiter) {
 	for _, k := range ls.candidates {
-		if k.waiter.isRange() && !w.isRange() && w.place == (place{k.waiter.key, only(remoteOf(k.conn))}) && k.waiter.settings.password == w.settings.password {
+		if k.waiter.isRange() && !w.isRange() && w.place == (place{k.waiter.key, only(remoteOf(k.conn))}) && k.waiter.settings.key == w.settings.key {
 			k.waiter = w
 			ls.wg.Go(func() { ls.proveCandidate(l, k) })
 		}

@@ -78,7 +78,7 @@ func prepareDial(fd int, p *lb.BGPPeer, router netip.Addr) error {
 		}
 	}
 	if p.Password != "" {
-		if err := setPassword(fd, only(router), p.Password); err != nil {
+		if err := keyOf(p).add(fd, only(router)); err != nil {
 			return err
 		}
 	}
@@ -112,16 +112,8 @@ func setPassword(fd int, hosts netip.Prefix, password lb.Secret) error {
 	if len(password) > maxPassword {
 		return fmt.Errorf("the password has %d characters, and TCP MD5 allows %d", len(password), maxPassword)
 	}
-	to := hosts.Addr()
-	sig := unix.TCPMD5Sig{Keylen: uint16(len(password)), Flags: unix.TCP_MD5SIG_FLAG_PREFIX, Prefixlen: uint8(hosts.Bits())}
+	sig := unix.TCPMD5Sig{Addr: sockaddr(hosts.Addr()), Keylen: uint16(len(password)), Flags: unix.TCP_MD5SIG_FLAG_PREFIX, Prefixlen: uint8(hosts.Bits())}
 	copy(sig.Key[:], password)
-	if to.Is4() {
-		sig.Addr.Family = unix.AF_INET
-		copy(sig.Addr.Data[2:], to.AsSlice()) // after the port
-	} else {
-		sig.Addr.Family = unix.AF_INET6
-		copy(sig.Addr.Data[6:], to.AsSlice()) // after port and flow
-	}
 	err := unix.SetsockoptTCPMD5Sig(fd, unix.IPPROTO_TCP, unix.TCP_MD5SIG_EXT, &sig)
 	if password == "" && errors.Is(err, unix.ENOENT) {
 		return nil // no password was set

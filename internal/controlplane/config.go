@@ -160,6 +160,8 @@ func (p *Peer) check() error {
 		return errors.New("restartTime: it is out of range; write 1s to 4095s")
 	case (p.PeerAddress == "") == (p.Interface == ""):
 		return errors.New("peerAddress: set either peerAddress or interface")
+	case p.TCPAO != nil && (p.Password == "" || p.VRF != ""):
+		return errors.New("tcpAO: it needs a key, and a router in the main routing table; write password, and leave vrf out")
 	case p.PasswordSecret != nil:
 		return errors.New("passwordSecret: no Secret can be read without the API server; write the password into password")
 	case p.BFD != nil && p.BFD.Authentication != nil:

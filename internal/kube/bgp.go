@@ -226,6 +226,9 @@ func BGPPeer(p *v1alpha1.BGPPeer) (Peer, error) {
 		return out, fmt.Errorf("spec.listenRange: %s is not in CIDR notation", lb.Quote(s.ListenRange))
 	}
 	out.Range = out.Range.Masked()
+	if out.AO, err = tcpAO(s.TCPAO); err != nil {
+		return out, err
+	}
 	all.apply(&out.BGPPeer)
 	out.overrides = make(map[string]identity, len(s.NodeOverrides))
 	for i, o := range s.NodeOverrides {
@@ -237,6 +240,17 @@ func BGPPeer(p *v1alpha1.BGPPeer) (Peer, error) {
 		return out, fmt.Errorf("spec.nodeSelectors%w", err)
 	}
 	return out, nil
+}
+
+func tcpAO(spec *v1alpha1.TCPAO) (lb.TCPAO, error) {
+	if spec == nil {
+		return lb.TCPAO{}, nil
+	}
+	algorithm, known := map[string]string{"HMAC-SHA-1-96": "hmac(sha1)", "AES-128-CMAC-96": "cmac(aes128)"}[spec.Algorithm]
+	if !known {
+		return lb.TCPAO{}, fmt.Errorf("spec.tcpAO.algorithm: %s is unknown; write HMAC-SHA-1-96 or AES-128-CMAC-96", lb.Quote(spec.Algorithm))
+	}
+	return lb.TCPAO{Algorithm: algorithm, SendID: uint8(spec.SendID), ReceiveID: uint8(spec.ReceiveID)}, nil
 }
 
 // RouterOf names the router of a BGPPeer for people.

@@ -36,6 +36,7 @@ type BGPPeer struct {
 
 	RouterID netip.Addr // see RouterID
 	Password Secret     // TCP MD5 (RFC 2385); "" for none
+	AO       TCPAO      // unless it is zero, Password is for TCP-AO
 
 	Only Family // the only family of the routes; 0 for both
 
@@ -48,6 +49,12 @@ type BGPPeer struct {
 	// NextHop4 and NextHop6 are the next hops of the routes of a family. If not valid, it is the
 	// address of the session, or for the other family one of the same interface.
 	NextHop4, NextHop6 netip.Addr
+}
+
+// TCPAO has the parameters of a key for TCP-AO (RFC 5925, 3.1).
+type TCPAO struct {
+	Algorithm         string // as Linux names it
+	SendID, ReceiveID uint8
 }
 
 // ShownASN returns the AS number that is sent to the router.

@@ -244,6 +244,7 @@ var refusals = []refusal{
 	{"Community", `communities: [{name: a, value: "1:1"}, {name: a, value: "1:2"}]`, "spec.communities[1]", "Duplicate value"},
 
 	// Peers: who.
+	{"BGPPeer", `tcpAO: {algorithm: HMAC-SHA-1-96}`, "spec.tcpAO", "write passwordSecret"},
 	{"BGPPeer", `listenRange: 192.0.2.0/28`, "spec.listenRange", "write passive: true"},
 	{"BGPPeer", `{peerAddress: null, passive: true, listenRange: 0.0.0.0/0}`, "spec.listenRange", "is not a network of routers"},
 	{"BGPPeer", `peerAddress: null`, "spec.peerAddress", `write peerAddress, such as "192.0.2.1", or interface`},

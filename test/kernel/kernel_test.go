@@ -20,6 +20,7 @@ import (
 
 var (
 	boot  = flag.Bool("boot", false, "boot guests; nothing runs without it")
+	tcpAO = flag.String("tcp-ao", "", "`directory` that hack/tcp-ao.sh has prepared; TestTCPAO does not run without it")
 	focus = flag.String("focus", "", "run only the tests that match this `regexp`")
 )
 
@@ -49,7 +50,7 @@ func TestOtherKernel(t *testing.T) {
 	env := environment(t)
 	dir, err := filepath.Abs("../e2e")
 	must(t, err)
-	binary := buildTests(t)
+	binary := buildTests(t, dir)
 	selected := regexp.MustCompile(*focus)
 	for _, g := range guests {
 		t.Run(g.name, func(t *testing.T) {
@@ -76,6 +77,22 @@ func TestOtherKernel(t *testing.T) {
 			must(t, err)
 		})
 	}
+}
+
+// Sessions with BIRD are established by TCP-AO, unless the keys differ.
+func TestTCPAO(t *testing.T) {
+	if *tcpAO == "" {
+		t.Skip("it needs a kernel with TCP-AO: run make test-tcp-ao")
+	}
+	t.Setenv("PATH", *tcpAO+":"+os.Getenv("PATH"))
+	programs, err := lab.Programs(t.Context())
+	must(t, err)
+	dir, err := filepath.Abs("testdata")
+	must(t, err)
+	must(t, run(t, lab.Guest{
+		Command: []string{"sh", "-c", `"$1" -test.run TestAOKey && sh tcp-ao.sh "$2/speaker" "$3/root"`, "sh", buildTests(t, "../../internal/bgp"), programs, *tcpAO},
+		Dir:     dir, Env: []string{"GODEBUG=asyncpreemptoff=1"}, Output: os.Stdout,
+	}))
 }
 
 // A command that fails in a guest is an error.
@@ -121,14 +138,14 @@ func environment(t *testing.T) []string {
 	}
 }
 
-// buildTests builds test/e2e without the race detector, which does not run in the guest.
-func buildTests(t *testing.T) string {
+// buildTests builds the tests of a package without the race detector, which does not run in the guest.
+func buildTests(t *testing.T, dir string) string {
 	t.Helper()
-	out := filepath.Join(t.TempDir(), "e2e.test")
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-o", out, "../e2e")
+	out := filepath.Join(t.TempDir(), filepath.Base(dir)+".test")
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-o", out, dir)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if b, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build test/e2e: %v\n%s", err, b)
+		t.Fatalf("build %s: %v\n%s", dir, err, b)
 	}
 	return out
 }
