@@ -159,3 +159,10 @@ func TestRanked(t *testing.T) {
 		}
 	}
 }
+
+func TestFirst(t *testing.T) {
+	ranked := Ranked(vip, []string{"n1", "n2", "n3"})
+	if got := []string{First(vip, ranked, ""), First(vip, ranked, ranked[0]), First(vip, ranked[2:], ranked[2])}; !slices.Equal(got, ranked) {
+		t.Errorf("got %v, want %v", got, ranked)
+	}
+}
