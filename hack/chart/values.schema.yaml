@@ -31,7 +31,11 @@ properties:
     additionalProperties: false
     properties:
       port: {$ref: '#/$defs/port'}
-  pools: {type: object, additionalProperties: {$ref: '#/$defs/IPAddressPool'}}
+  pools:
+    type: object
+    additionalProperties:
+      allOf: [{$ref: '#/$defs/IPAddressPool'}]
+      anyOf: [{required: [addresses]}, {required: [prefixFrom]}, {required: [dhcp]}]
   l2Advertisements: {type: object, additionalProperties: {$ref: '#/$defs/L2Advertisement'}}
   bgpAdvertisements: {type: object, additionalProperties: {$ref: '#/$defs/BGPAdvertisement'}}
   bgpPeers: {type: object, additionalProperties: {$ref: '#/$defs/BGPPeer'}}
