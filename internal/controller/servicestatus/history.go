@@ -32,14 +32,14 @@ type past struct {
 	reason       lb.Reason // why the Service is not announced; 0 if it is
 	contested    bool      // it is announced, and another host claims one of its addresses
 
-	lastEvent lb.Reason     // of the last event about the announcement; 0 if there was none
-	events    *rate.Limiter // nil before the first event
+	lastEvent lb.Reason // of the last event about the announcement; 0 if there was none
+	events    eventLimit
 
-	owners []owner       // the last one of each address
-	moves  *rate.Limiter // of events about owners; nil before the first
+	owners []owner    // the last one of each address
+	moves  eventLimit // of events about owners
 
 	observed []metav1.Condition // as kube.Observed
-	failures *rate.Limiter      // of events about these; nil before the first
+	failures eventLimit         // of events about these
 }
 
 // owner is the node that announces an address by layer 2; "" if none does.
@@ -53,6 +53,16 @@ const (
 	eventBurst    = 4
 	eventInterval = 5 * time.Minute
 )
+
+// eventLimit applies these limits to one kind of event. It has no limiter before the first one.
+type eventLimit struct{ limiter *rate.Limiter }
+
+func (l *eventLimit) allow(now time.Time) bool {
+	if l.limiter == nil {
+		l.limiter = rate.NewLimiter(rate.Every(eventInterval), eventBurst)
+	}
+	return l.limiter.AllowN(now, 1)
+}
 
 func newHistory() *history { return &history{of: map[types.NamespacedName]past{}} }
 
@@ -97,10 +107,7 @@ func (h *history) eventDue(svc types.NamespacedName, reason, written lb.Reason, 
 	if cmp.Or(p.lastEvent, written) == reason {
 		return false, 0
 	}
-	if p.events == nil {
-		p.events = rate.NewLimiter(rate.Every(eventInterval), eventBurst)
-	}
-	if p.events.AllowN(now, 1) {
+	if p.events.allow(now) {
 		p.lastEvent = reason
 		h.of[svc] = p
 		return true, 0
@@ -133,12 +140,10 @@ func (h *history) moved(svc types.NamespacedName, owners []owner, now time.Time)
 			parts = append(parts, fmt.Sprintf("%s moved from %s to %s", last.addr, last.node, owners[i].node))
 		}
 	}
-	if len(parts) > 0 && p.moves == nil {
-		p.moves = rate.NewLimiter(rate.Every(eventInterval), eventBurst)
-	}
+	due := len(parts) > 0 && p.moves.allow(now)
 	p.owners = owners
 	h.of[svc] = p
-	if len(parts) == 0 || !p.moves.AllowN(now, 1) {
+	if !due {
 		return ""
 	}
 	return strings.Join(parts, "; ")
@@ -158,11 +163,9 @@ func (h *history) failureDue(svc types.NamespacedName, now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	p := h.of[svc]
-	if p.failures == nil {
-		p.failures = rate.NewLimiter(rate.Every(eventInterval), eventBurst)
-		h.of[svc] = p
-	}
-	return p.failures.AllowN(now, 1)
+	due := p.failures.allow(now)
+	h.of[svc] = p
+	return due
 }
 
 // observed counts such conditions.
