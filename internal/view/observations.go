@@ -28,6 +28,9 @@ func (l *Live) Observed(s lb.Subject) (Observation, bool) {
 // replaceObservations records which observations the node reports instead of the former ones, and returns the
 // addresses of those that differ.
 func (l *Live) replaceObservations(node string, was, is []v1alpha1.SpeakerObservation) (changed []string) {
+	if slices.Equal(was, is) {
+		return nil
+	}
 	balance := map[v1alpha1.SpeakerObservation]int{}
 	for _, entry := range was {
 		balance[entry]--
