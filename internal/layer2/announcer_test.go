@@ -87,6 +87,8 @@ func (w *fakeConn) verifications() int {
 	return len(w.verified)
 }
 
+func (w *fakeConn) HasUnread() bool { return len(w.packets) > 0 }
+
 func (w *fakeConn) Verify(a netip.Addr, mac net.HardwareAddr) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -14,6 +14,7 @@ import (
 	"github.com/mdlayher/packet"
 	"golang.org/x/net/bpf"
 	"golang.org/x/net/ipv6"
+	"golang.org/x/sys/unix"
 
 	"github.com/fairlead-lb/fairlead/internal/lb"
 	"github.com/fairlead-lb/fairlead/internal/netif"
@@ -23,6 +24,8 @@ import (
 type conn interface {
 	// Next waits for the next valid packet.
 	Next() (frame, error)
+	// HasUnread reports whether packets wait for Next.
+	HasUnread() bool
 	// Answer sends a reply to the query.
 	Answer(frame) error
 	// Announce announces to all neighbours that this interface has the address.
@@ -82,12 +85,28 @@ type promiscuousConn struct {
 func (c promiscuousConn) Close() error { return errors.Join(c.conn.Close(), c.socket.Close()) }
 
 // Socket sends and receives the packets of one protocol on an interface, with addresses of type
-// packet.Addr. It is a packet.Conn, or that of a simulation.
+// packet.Addr. It is a packet socket, or that of a simulation.
 type Socket interface {
 	ReadFrom(b []byte) (int, net.Addr, error)
 	WriteTo(b []byte, to net.Addr) (int, error)
 	SetBPF(filter []bpf.RawInstruction) error
+	HasUnread() bool
 	Close() error
+}
+
+// packetSocket is a Socket of the kernel.
+type packetSocket struct{ *packet.Conn }
+
+func (s packetSocket) HasUnread() (unread bool) {
+	raw, err := s.SyscallConn()
+	if err != nil {
+		return false
+	}
+	_ = raw.Control(func(fd uintptr) { // it fails if the socket is closed
+		size, _ := unix.IoctlGetInt(int(fd), unix.SIOCINQ) // of the next packet
+		unread = size > 0
+	})
+	return unread
 }
 
 // arpConn sends and receives ARP (RFC 826) by a packet socket.
@@ -110,7 +129,7 @@ func dialARP(ifi *net.Interface) (conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open ARP on %s: %w", ifi.Name, err)
 	}
-	return newARPConn(socket, ifi.HardwareAddr), nil
+	return newARPConn(packetSocket{socket}, ifi.HardwareAddr), nil
 }
 
 func newARPConn(socket Socket, mac net.HardwareAddr) *arpConn {
@@ -180,6 +199,7 @@ func (c *arpConn) Receive(prefixes []netip.Prefix) error {
 	return setFilter(c.socket, arpFilter(prefixes))
 }
 
+func (c *arpConn) HasUnread() bool         { return c.socket.HasUnread() }
 func (c *arpConn) Listen(netip.Addr) error { return nil } // requests are broadcast
 func (c *arpConn) Ignore(netip.Addr) error { return nil }
 func (c *arpConn) Close() error            { return c.socket.Close() }
@@ -193,7 +213,7 @@ type ndpConn struct {
 	ifi     *net.Interface
 	self    netip.Addr   // the interface's link-local address, without a zone
 	sockets []*ndp.Conn  // the first one sends; all join groups, as the kernel limits the groups of one socket (net.core.optmem_max)
-	packets *packet.Conn // IPv6 packets that are solicitations or advertisements
+	packets packetSocket // IPv6 packets that are solicitations or advertisements
 	buf     []byte       // owned by Next
 	groups  map[netip.Addr]membership
 }
@@ -223,7 +243,7 @@ func dialNDP(ifi *net.Interface) (conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open NDP on %s: %w", ifi.Name, errors.Join(err, socket.Close()))
 	}
-	return &ndpConn{ifi: ifi, self: self, sockets: []*ndp.Conn{socket}, packets: packets, buf: make([]byte, maxPacket), groups: map[netip.Addr]membership{}}, nil
+	return &ndpConn{ifi: ifi, self: self, sockets: []*ndp.Conn{socket}, packets: packetSocket{packets}, buf: make([]byte, maxPacket), groups: map[netip.Addr]membership{}}, nil
 }
 
 // openSender opens a socket that sends from the link-local address that it returns, and
@@ -260,6 +280,8 @@ func (c *ndpConn) Next() (frame, error) {
 
 // Answer sends the advertisement to the querier, or to all nodes if the query was for
 // duplicate address detection, which has no sender address (RFC 4861, 7.2.4).
+func (c *ndpConn) HasUnread() bool { return c.packets.HasUnread() }
+
 func (c *ndpConn) Answer(f frame) error {
 	if f.Sender.IsUnspecified() {
 		return c.advertise(f.Target, false, netip.IPv6LinkLocalAllNodes())

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fairlead-lb/fairlead/internal/linuxtest"
 )
@@ -20,6 +21,38 @@ func ownNetwork(t testing.TB) *net.Interface {
 		t.Fatal(err)
 	}
 	return eth0
+}
+
+// A frame is unread from its arrival until Next has returned it.
+func TestHasUnread(t *testing.T) {
+	eth0 := ownNetwork(t)
+	eth1, err := net.InterfaceByName("eth1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	receiver, err := dialARP(eth0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer receiver.Close()
+	sender, err := dialARP(eth1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sender.Close()
+	if err := receiver.Receive([]netip.Prefix{netip.PrefixFrom(vip, 32)}); err != nil || receiver.HasUnread() {
+		t.Fatalf("a frame is unread before one was sent, or %v", err)
+	}
+	for deadline := time.Now().Add(10 * time.Second); !receiver.HasUnread(); { // the link may not be up yet
+		if err := sender.Probe(vip); err != nil || time.Now().After(deadline) {
+			t.Fatalf("no frame is unread: %v", err)
+		}
+	}
+	for i := 0; receiver.HasUnread(); i++ {
+		if _, err := receiver.Next(); err != nil || i > 10_000 {
+			t.Fatalf("frames stay unread: %v", err)
+		}
+	}
 }
 
 // A node may answer for more IPv6 addresses than the kernel lets one socket join

@@ -109,6 +109,17 @@ func (a *Announcer) latest(interfaces []string, of func(*link) int64) (last time
 	return last
 }
 
+// HasUnread reports whether frames have arrived that were not read yet, as on a busy node. An answer may
+// be among them, so call it before NodeClaims.
+func (a *Announcer) HasUnread() bool {
+	for _, l := range a.links {
+		if l.conn.HasUnread() {
+			return true
+		}
+	}
+	return false
+}
+
 // NodeClaims returns the claims of other nodes of the cluster within claimTimeout: on the
 // addresses that this node answers for or probes, and those that it has asked for.
 func (a *Announcer) NodeClaims() map[netip.Addr]NodeClaim {

@@ -49,7 +49,7 @@ var onlyIn = map[string][]string{
 	"github.com/robfig/cron":                         {"internal/config"},
 	"go4.org/netipx":                                 {"internal/config"},
 	"github.com/google/btree":                        {"internal/allocator"},
-	"golang.org/x/sys/unix":                          {"internal/bfd", "internal/bgp", "internal/dataplane", "internal/mdns", "test/bfd", "test/lab"},
+	"golang.org/x/sys/unix":                          {"internal/bfd", "internal/bgp", "internal/dataplane", "internal/layer2", "internal/mdns", "test/bfd", "test/lab"},
 }
 
 // kubernetes lists the packages that may import Kubernetes types, with the packages below them.

@@ -183,6 +183,7 @@ type Layer2Witness interface {
 	Ask(questions []layer2.Question)
 	KnownHosts(interfaces []string) []layer2.Question
 	ElicitReplies(hosts []layer2.Question)
+	HasUnread() bool
 	NodeClaims() map[netip.Addr]layer2.NodeClaim
 	LastFrame(interfaces []string) time.Time
 	LastReply(interfaces []string) time.Time

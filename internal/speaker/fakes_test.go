@@ -511,6 +511,8 @@ func (l *fakeLayer2) LastFrame(interfaces []string) time.Time {
 	return time.Now()
 }
 
+func (l *fakeLayer2) HasUnread() bool { return false }
+
 func (l *fakeLayer2) LastReply(interfaces []string) time.Time { return l.LastFrame(interfaces) }
 
 func (l *fakeLayer2) NodeClaims() map[netip.Addr]layer2.NodeClaim {

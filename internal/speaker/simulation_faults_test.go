@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -94,9 +95,6 @@ func (p *scenario) addFaults() {
 	if lan := []string{"mute", "deaf", "cut", "partition", "one way", "cable"}; p.kinds["gossip"] && slices.ContainsFunc(lan, func(kind string) bool { return p.kinds[kind] }) {
 		p.concernAll() // where two nodes announce an address, and no gossip passes, the one with the lower name keeps it
 	}
-	if p.kinds["gossip"] && p.kinds["busy"] {
-		p.concernAll() // docs/layer2.md, "Known limitations"; -sim.seed=658437681
-	}
 }
 
 func (p *scenario) concernAll() {
@@ -109,10 +107,10 @@ func (p *scenario) concernAll() {
 // repeated soon.
 func (p *scenario) addFault(at time.Duration) {
 	kinds := slices.Sorted(maps.Keys(faults))
-	kind := kinds[p.chance.IntN(len(kinds))]
 	if *simFault != "" {
-		kind = *simFault
+		kinds = strings.Split(*simFault, ",")
 	}
+	kind := kinds[p.chance.IntN(len(kinds))]
 	p.kinds[kind] = true
 	what, begin := faults[kind](p)
 	times, shortest := 1, 20*time.Millisecond

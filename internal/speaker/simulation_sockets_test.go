@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/mdlayher/arp"
@@ -23,6 +24,7 @@ type inbox[T any] struct {
 	waiting chan T
 	closed  chan struct{}
 	once    sync.Once
+	reading atomic.Bool // the process has not got to the one that was taken from waiting
 }
 
 func newInbox[T any](p *process) *inbox[T] {
@@ -46,10 +48,14 @@ func (b *inbox[T]) next() (x T, err error) {
 	case <-b.closed:
 		return x, net.ErrClosed
 	case x = <-b.waiting:
+		b.reading.Store(true)
+		defer b.reading.Store(false)
 		b.process.work()
 		return x, nil
 	}
 }
+
+func (b *inbox[T]) HasUnread() bool { return b.reading.Load() || len(b.waiting) > 0 }
 
 func (b *inbox[T]) isClosed() bool {
 	select {

@@ -35,7 +35,7 @@ import (
 var (
 	simSeed  = flag.Uint64("sim.seed", 0, "simulate only this seed")
 	simFor   = flag.Duration("sim.for", 10*time.Second, "simulate random seeds for so long, and large clusters from a minute on; with -short one seed")
-	simFault = flag.String("sim.fault", "", "simulate only this kind of fault")
+	simFault = flag.String("sim.fault", "", "simulate only these kinds of faults, separated by commas")
 )
 
 // firstSeed returns the seed of the flag, or a new one.
@@ -49,16 +49,21 @@ func firstSeed() uint64 {
 func TestSimulation(t *testing.T) {
 	began := time.Now()
 	for seed := firstSeed(); ; seed++ {
-		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
-			p := newScenario(seed, 2+int(19*math.Pow(rand.New(rand.NewPCG(seed, 0)).Float64(), 3)))
-			p.addFaults()
-			p.run(t)
-		})
+		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) { simulateSeed(t, seed) })
 		if *simSeed > 0 || testing.Short() || time.Since(began) > *simFor {
 			return
 		}
 	}
 }
+
+func simulateSeed(t *testing.T, seed uint64) {
+	p := newScenario(seed, 2+int(19*math.Pow(rand.New(rand.NewPCG(seed, 0)).Float64(), 3)))
+	p.addFaults()
+	p.run(t)
+}
+
+// A busy node reads the answers of owners late while the gossip is blocked, and takes nothing over.
+func TestSimulationOfBusyWitness(t *testing.T) { simulateSeed(t, 658437681) }
 
 // TestSimulationOfKnownFaults has faults after which two nodes announced an address, or neighbours sent to
 // the one that did not any more.

@@ -23,6 +23,9 @@ const (
 	// maxUnanswered times, each askTimeout after the last, as frames may be lost.
 	askInterval   = time.Second
 	maxUnanswered = 6
+	// maxReadDelay is how long after a question unread frames delay a takeover. Without a limit, a flood of
+	// frames would prevent it.
+	maxReadDelay = 500 * time.Millisecond
 	// askedOfOne is how many addresses one owner is asked for at a time. If it answers for one
 	// of them, it has not failed, and is asked for the others later.
 	askedOfOne = 64
@@ -51,6 +54,7 @@ type witness struct {
 	rivals    map[netip.Addr]*rivalry
 	silenced  map[netip.Addr]time.Time // address whose owner stopped answering -> when it was first asked without an answer
 	isolated  bool                     // this node receives nothing, so missing answers mean nothing
+	unread    bool                     // frames wait to be read, so missing answers may be among them
 	elicited  time.Time                // when neighbours were last asked for a reply; zero if there was no need
 	expects   bool                     // one of them is known to exist
 }
@@ -84,8 +88,10 @@ func newWitness(node string) witness {
 	return witness{node: node, inquiries: map[netip.Addr]*inquiry{}, answered: map[string]time.Time{}, rivals: map[netip.Addr]*rivalry{}, silenced: map[netip.Addr]time.Time{}}
 }
 
-// recordClaims records the claims of other nodes. nodeOf has the nodes by MAC.
-func (w *witness) recordClaims(claims map[netip.Addr]layer2.NodeClaim, nodeOf map[string]string) {
+// recordClaims records the claims of other nodes, and whether frames were unread before these were known.
+// nodeOf has the nodes by MAC.
+func (w *witness) recordClaims(claims map[netip.Addr]layer2.NodeClaim, unread bool, nodeOf map[string]string) {
+	w.unread = unread
 	for addr, q := range w.inquiries {
 		c := claims[addr]
 		if node := nodeOf[c.MAC]; node != "" && node != w.node && c.Seen.After(q.since) && c.Seen.After(q.answered) {
@@ -117,6 +123,9 @@ func (w *witness) silent(now time.Time, noHeartbeats bool, lastReply func(interf
 
 // answers reports whether another node has the address, according to the answers so far.
 func (w *witness) answers(q *inquiry, now time.Time) bool {
+	if w.unread && now.Sub(q.waiting) < maxReadDelay {
+		return true
+	}
 	if q.answered.IsZero() && !w.answered[q.Owner].After(q.since) {
 		return now.Sub(q.since) < askTimeout
 	}

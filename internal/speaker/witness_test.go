@@ -110,7 +110,7 @@ func TestWitness(t *testing.T) {
 				t.Errorf("asked for %d addresses", asked)
 			}
 			w.elicit(start, test.noHeartbeats, func() bool { return true })
-			w.recordClaims(test.claims, nodeOf)
+			w.recordClaims(test.claims, false, nodeOf)
 			got := w.silent(start.Add(test.at), test.noHeartbeats, func([]string) time.Time { return start.Add(test.received) })
 			if len(got) != test.silent || w.isolated != test.isolated {
 				t.Errorf("silent for %d addresses, isolated %v; want %d, %v", len(got), w.isolated, test.silent, test.isolated)
@@ -132,7 +132,7 @@ func TestReceivesNothingLater(t *testing.T) {
 			last = now
 			claims[vip] = layer2.NodeClaim{MAC: macOf("n2"), Seen: now}
 		}
-		w.recordClaims(claims, nodeOf)
+		w.recordClaims(claims, false, nodeOf)
 		silent := w.silent(now, true, func([]string) time.Time { return last })
 		w.setQuestions(now, question)
 		w.due(now)
@@ -167,9 +167,26 @@ func TestOwnClaimIsNoAnswer(t *testing.T) {
 	w, now := newWitness("n1"), time.Now()
 	w.setQuestions(now, []plan.Question{{Addr: vip, Owner: "n2", Interfaces: []string{"eth0"}}})
 	w.due(now)
-	w.recordClaims(map[netip.Addr]layer2.NodeClaim{vip: {MAC: macOf("n1"), Seen: now.Add(time.Millisecond)}}, map[string]string{macOf("n1"): "n1"})
+	w.recordClaims(map[netip.Addr]layer2.NodeClaim{vip: {MAC: macOf("n1"), Seen: now.Add(time.Millisecond)}}, false, map[string]string{macOf("n1"): "n1"})
 	if silent := w.silent(now.Add(askTimeout), false, nil); !silent[vip] {
 		t.Error("the owner counts as answering")
+	}
+}
+
+// The answer may be among the frames that a busy node has not read. A flood of frames only delays a takeover.
+func TestUnreadFrames(t *testing.T) {
+	for _, tt := range []struct {
+		unread bool
+		after  time.Duration
+		silent bool
+	}{{false, askTimeout, true}, {true, askTimeout, false}, {true, maxReadDelay - time.Millisecond, false}, {true, maxReadDelay, true}} {
+		w, now := newWitness("n1"), time.Now()
+		w.setQuestions(now, []plan.Question{{Addr: vip, Owner: "n2"}})
+		w.due(now)
+		w.recordClaims(nil, tt.unread, nil)
+		if got := w.silent(now.Add(tt.after), false, nil)[vip]; got != tt.silent {
+			t.Errorf("unread frames %t, %v after the question: the owner is silent: %t", tt.unread, tt.after, got)
+		}
 	}
 }
 
@@ -181,7 +198,7 @@ func TestClaimsOfFailedOwner(t *testing.T) {
 	questions := []plan.Question{{Addr: vip, Owner: "n1"}}
 	w.setQuestions(now, questions)
 	now = now.Add(2 * time.Millisecond)
-	for w.recordClaims(claims, nodeOf); !w.silent(now, false, nil)[vip]; w.recordClaims(claims, nodeOf) {
+	for w.recordClaims(claims, false, nodeOf); !w.silent(now, false, nil)[vip]; w.recordClaims(claims, false, nodeOf) {
 		w.due(now)
 		now = now.Add(max(w.wait(now), time.Millisecond))
 	}
@@ -203,7 +220,7 @@ func TestOwnerReleasedOneAddress(t *testing.T) {
 	claims := map[netip.Addr]layer2.NodeClaim{}
 	silentAfter := 0
 	for range 100 {
-		w.recordClaims(claims, map[string]string{macOf("n2"): "n2"})
+		w.recordClaims(claims, false, map[string]string{macOf("n2"): "n2"})
 		if silent := w.silent(now, false, nil); silent[vip.Next()] {
 			break
 		} else if silent[vip] {
