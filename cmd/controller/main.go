@@ -152,7 +152,10 @@ func controllers(mgr ctrl.Manager, o options, m *metrics.Controller) []controlle
 // state returns the values of the metrics. A standby has an empty ledger and returns nothing.
 func state(c client.Client, book *ledger.Ledger, reports *servicestatus.Controller) metrics.State {
 	census := book.Census()
-	s := metrics.State{Conditions: reports.Observed(), Prefixes: map[metrics.Prefixes]int{}}
+	s := metrics.State{Conditions: reports.Observed(), Degraded: reports.Degraded(), Prefixes: map[metrics.Prefixes]int{}}
+	if census.PreferredUnused > 0 {
+		s.Degraded[metrics.PreferredAddressUnused] = census.PreferredUnused
+	}
 	for name, u := range census.Pools {
 		for _, f := range []lb.Family{lb.IPv4, lb.IPv6} {
 			if total := float64(u.Assigned[f]) + float64(u.Available[f]); total > 0 {

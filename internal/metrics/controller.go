@@ -22,7 +22,19 @@ type State struct {
 	Speakers        int               // number of Speaker objects, one for each node with a speaker
 	Conditions      map[Condition]int // number of Services
 	Prefixes        map[Prefixes]int
+	Degraded        map[Degradation]int // number of Services
 }
+
+// Degradation is why a Service has less than it asks for, although its conditions are True.
+type Degradation string
+
+// The kinds of degradation.
+const (
+	SameNode               Degradation = "SameNode"
+	OwnerWithoutEndpoints  Degradation = "OwnerWithoutEndpoints"
+	NoEndpoints            Degradation = "NoEndpoints"
+	PreferredAddressUnused Degradation = "PreferredAddressUnused"
+)
 
 // Condition is the state of a condition.
 type Condition struct{ Type, Status, Reason string }
@@ -71,7 +83,10 @@ func (c *Controller) stateCollector() rowCollector {
 	conditions := d.row(Gauge, "service_conditions",
 		"Services with the condition fairlead.dev/Reachable, fairlead.dev/NamePublished or fairlead.dev/Leased.", "condition", "status", "reason")
 	prefixes := d.row(Gauge, "pool_prefixes", "IPv6 prefixes of a pool with spec.prefixFrom: Preferred, Deprecated or Expired.", "pool", "state")
-	return rowCollector{rows: []row{assigned, available, waiting, silent, speakers, conditions, prefixes}, collect: func(out chan<- prometheus.Metric) {
+	degraded := d.row(Gauge, "services_degraded",
+		"Services that have less than they ask for, by reason: SameNode, one node announces several of its addresses of a family; OwnerWithoutEndpoints, the owner has no "+
+			"ready endpoint despite preferNodesWithEndpoints; NoEndpoints, it is announced without any; PreferredAddressUnused, it has another address than that of its Gateway.", "reason")
+	return rowCollector{rows: []row{assigned, available, waiting, silent, speakers, conditions, prefixes, degraded}, collect: func(out chan<- prometheus.Metric) {
 		s := c.state.get()
 		for _, p := range s.Pools {
 			assigned.send(out, p.Assigned, p.Name, p.Family)
@@ -88,6 +103,9 @@ func (c *Controller) stateCollector() rowCollector {
 		}
 		for p, n := range s.Prefixes {
 			prefixes.send(out, float64(n), p.Pool, p.State)
+		}
+		for why, n := range s.Degraded {
+			degraded.send(out, float64(n), string(why))
 		}
 		if s.Speakers > 0 {
 			speakers.send(out, float64(s.Speakers))

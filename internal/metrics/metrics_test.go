@@ -83,6 +83,7 @@ func TestTakeoversStartAtZero(t *testing.T) {
 	want := []string{
 		"fairlead_layer2_takeovers_total asked 0", "fairlead_layer2_takeovers_total dead 0",
 		"fairlead_layer2_takeovers_total ineligible 0", "fairlead_layer2_takeovers_total leaving 0",
+		"fairlead_layer2_takeovers_total scheduled 0",
 	}
 	if diff := cmp.Diff(want, gathered(t, r, "fairlead_layer2_takeovers_total")); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

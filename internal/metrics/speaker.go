@@ -8,6 +8,7 @@ const (
 	TakenFromLeaving    = "leaving"    // the other speaker is shutting down
 	TakenFromIneligible = "ineligible" // the other node cannot announce the address, or is deprioritized
 	TakenByRequest      = "asked"      // a user moved the address
+	TakenBySchedule     = "scheduled"  // spec.rebalance of an L2Advertisement moved it
 )
 
 // failoverBuckets are seconds: a failover takes 0.2, 0.4 or 3 s, depending on --failover.
@@ -23,6 +24,7 @@ type Speaker struct {
 	Failovers prometheus.Histogram   // seconds from the last heartbeat of a dead speaker until this one announced its address
 	Lapses    prometheus.Counter     // stalls long enough for other speakers to take over
 
+	Dataplane   prometheus.Gauge // addresses whose closed ports the kernel refuses
 	ClockOffset prometheus.Gauge // seconds that the node's clock is ahead of the API server's
 	Restored    prometheus.Gauge // 1 while the speaker runs from saved state
 	SaveFails   prometheus.Gauge // 1 while the state cannot be saved
@@ -53,11 +55,12 @@ func NewSpeaker(r prometheus.Registerer) *Speaker {
 	s.Conflicts = d.gauge("layer2_conflicts", "Addresses of this speaker that another host uses too.")
 	s.Disputes = d.counter("layer2_conflicts_total", "Address conflicts with other hosts.")
 	s.Takeovers = d.counters("layer2_takeovers_total",
-		"Addresses taken over from another node, by reason: dead or leaving, its speaker failed or shut down; ineligible, the node cannot announce the address or is deprioritized; asked, a user or a schedule moved it.",
-		"reason", TakenFromDead, TakenFromLeaving, TakenFromIneligible, TakenByRequest)
+		"Addresses taken over from another node, by reason: dead or leaving, its speaker failed or shut down; ineligible, the node cannot announce the address or is deprioritized; asked, a user moved it; scheduled, spec.rebalance moved it.",
+		"reason", TakenFromDead, TakenFromLeaving, TakenFromIneligible, TakenByRequest, TakenBySchedule)
 	s.Failovers = d.histogram("layer2_failover_seconds",
 		"Time from the last heartbeat of a dead speaker until this speaker announced its address. Takeovers more than about 10 s later are not counted.",
 		failoverBuckets)
+	s.Dataplane = d.gauge("dataplane_addresses", "Addresses whose closed ports this node refuses; 0 without --dataplane, and while its nftables table cannot be written.")
 	r.MustRegister(s.layer2Collector(), s.pingCollector(), s.gossipCollector(), s.sessionCollector())
 	return s
 }

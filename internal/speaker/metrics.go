@@ -16,7 +16,7 @@ func (s *Speaker) countTakeovers(snapshot *plan.Snapshot, p plan.Plan) {
 		if from == "" {
 			continue
 		}
-		reason := takeoverReason(snapshot, addr, from)
+		reason := takeoverReason(snapshot, addr, from, s.takeCause)
 		s.cfg.Metrics.Takeovers.WithLabelValues(reason).Inc()
 		if last := s.Gossip.LastSign(from); reason == metrics.TakenFromDead && !last.IsZero() {
 			s.cfg.Metrics.Failovers.Observe(time.Since(last).Seconds())
@@ -24,12 +24,13 @@ func (s *Speaker) countTakeovers(snapshot *plan.Snapshot, p plan.Plan) {
 	}
 }
 
-// takeoverReason returns the state of the node from which an address is taken over.
-func takeoverReason(snapshot *plan.Snapshot, addr netip.Addr, from string) string {
+// takeoverReason returns the state of the node from which an address is taken over, or the cause of
+// a planned move.
+func takeoverReason(snapshot *plan.Snapshot, addr netip.Addr, from string, move moveCause) string {
 	owner, alive := snapshot.Speakers[from]
 	switch {
 	case addr == snapshot.Take:
-		return metrics.TakenByRequest
+		return move.metric
 	case !alive:
 		return metrics.TakenFromDead
 	case owner.Leaving:

@@ -11,6 +11,7 @@ import (
 	"github.com/fairlead-lb/fairlead/api/v1alpha1"
 	"github.com/fairlead-lb/fairlead/internal/kube"
 	"github.com/fairlead-lb/fairlead/internal/lb"
+	"github.com/fairlead-lb/fairlead/internal/metrics"
 	"github.com/fairlead-lb/fairlead/internal/plan"
 	"github.com/fairlead-lb/fairlead/internal/speakerstatus"
 )
@@ -75,16 +76,21 @@ func (s *Speaker) startMove(orders kube.SpeakerOrders, snapshot *plan.Snapshot, 
 	}
 }
 
-// Why an address is taken over from an owner that works, for the log.
-const (
-	byOrder    = "at a user's request"
-	bySchedule = "by spec.rebalance of an L2Advertisement"
+// moveCause is why an address is taken over from an owner that works.
+type moveCause struct {
+	words  string // for the log
+	metric string // reason of the takeover
+}
+
+var (
+	byOrder    = moveCause{"at a user's request", metrics.TakenByRequest}
+	bySchedule = moveCause{"by spec.rebalance of an L2Advertisement", metrics.TakenBySchedule}
 )
 
 // setTake has the next turn take over the address, if it is valid.
-func (s *Speaker) setTake(a netip.Addr, why string) {
-	if s.take = a; a.IsValid() {
-		s.log.Info("taking over an address "+why, "address", a.String())
+func (s *Speaker) setTake(a netip.Addr, why moveCause) {
+	if s.take, s.takeCause = a, why; a.IsValid() {
+		s.log.Info("taking over an address "+why.words, "address", a.String())
 		s.timer.Poke()
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/fairlead-lb/fairlead/internal/layer2"
 	"github.com/fairlead-lb/fairlead/internal/lb"
 	"github.com/fairlead-lb/fairlead/internal/members"
+	"github.com/fairlead-lb/fairlead/internal/metrics"
 	"github.com/fairlead-lb/fairlead/internal/mirror"
 	"github.com/fairlead-lb/fairlead/internal/netif"
 	"github.com/fairlead-lb/fairlead/internal/nodecheck"
@@ -70,7 +71,8 @@ type Speaker struct {
 	suspects   suspects
 	tasks      tasks
 	macs       nodeMACs
-	take       netip.Addr // to be taken over in this turn at a user's request; not valid if there is none
+	take       netip.Addr // to be taken over in this turn by a planned move; not valid if there is none
+	takeCause  moveCause
 }
 
 // New returns a Speaker, which Start starts.
@@ -279,8 +281,9 @@ func (s *Speaker) handleUnserved(addrs plan.Addresses) {
 	if s.Dataplane == nil {
 		return
 	}
-	before := s.health.dataplane.text
-	s.health.dataplane.set(s.log, s.Dataplane.Apply(addrs), "cannot reject packets for closed ports; retrying")
+	before, err := s.health.dataplane.text, s.Dataplane.Apply(addrs)
+	s.health.dataplane.set(s.log, err, "cannot reject packets for closed ports; retrying")
+	s.cfg.Metrics.Dataplane.Set(float64(addrs.Len()) * metrics.BoolValue(err == nil))
 	if s.health.dataplane.text != before {
 		s.updateFindings()
 	}

@@ -31,7 +31,7 @@ func TestTakeOverReason(t *testing.T) {
 		{"the owner cannot announce it", "alive", netip.Addr{}, metrics.TakenFromIneligible},
 	} {
 		s.Take = tt.take
-		if got := takeoverReason(&s, addr, tt.from); got != tt.want {
+		if got := takeoverReason(&s, addr, tt.from, byOrder); got != tt.want {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
 		}
 	}

@@ -24,6 +24,8 @@ type Layer2 struct {
 	Adverts   []string // names of the advertisements that select the address
 	Owner     Owner    // the node that reports that it announces the address; Node is "" if there is none
 	Conflicts []Conflict
+
+	preferEndpoints bool // one of Adverts prefers nodes with endpoints
 }
 
 // BGP says which nodes advertise an address to routers.
@@ -55,7 +57,7 @@ func (v *View) layer2(users []lb.Assignment, g lb.Grant) Layer2 {
 	l := Layer2{Candidates: v.Candidates(users, g)}
 	for i := range v.Advertisements {
 		if a := &v.Advertisements[i]; chosenBy(&a.Scope, users, g) {
-			l.Adverts = append(l.Adverts, a.Name)
+			l.Adverts, l.preferEndpoints = append(l.Adverts, a.Name), l.preferEndpoints || a.PreferEndpoints
 		}
 	}
 	return l
@@ -158,6 +160,13 @@ func (a *Announcement) Idle() string {
 		return ""
 	}
 	return fmt.Sprintf("there is no ready %s endpoint, and %s is set", f, v1alpha1.AnnotationAnnounceWithoutEndpoints)
+}
+
+// OwnerLacksEndpoints reports whether the owner has no ready endpoint of a Service with the address,
+// although an advertisement prefers nodes that have one.
+func (a *Announcement) OwnerLacksEndpoints() bool {
+	owner, f := a.Layer2.Owner.Node, lb.FamilyOf(a.Grant.Addr)
+	return a.Layer2.preferEndpoints && owner != "" && !slices.ContainsFunc(a.Users, func(as lb.Assignment) bool { return as.Ready.Has(owner, f) })
 }
 
 // WithoutEndpoints returns the nodes that announce the address although they have no ready endpoint of

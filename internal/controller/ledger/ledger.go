@@ -40,6 +40,7 @@ type Ledger struct {
 	fresh     map[netip.Addr]bool        // whether the address is new to the Service that has it
 	conflicts map[lb.Holder][]lb.Refusal // addresses that their Services cannot keep, until the status says so
 	waiting   map[lb.Holder]lb.Reason    // the Services and claims that lack an address, and why
+	unused    map[lb.Holder]bool         // the Services that lack a preferred address
 	onWake    map[lb.HolderKind]func(lb.Holder)
 	onUse     func(pool string)
 }
@@ -51,7 +52,7 @@ func New(reader client.Reader, class kube.Class, now func() time.Time) *Ledger {
 		reader: reader, class: class, now: now,
 		pace: newPacer(), alloc: allocator.New(), unmanaged: unmanaged{}, occupied: newOccupants(), hosts: hosts{},
 		expiry: map[Source]*time.Timer{}, fresh: map[netip.Addr]bool{}, conflicts: map[lb.Holder][]lb.Refusal{}, waiting: map[lb.Holder]lb.Reason{},
-		onWake: map[lb.HolderKind]func(lb.Holder){}, onUse: func(string) {},
+		unused: map[lb.Holder]bool{}, onWake: map[lb.HolderKind]func(lb.Holder){}, onUse: func(string) {},
 	}
 }
 
@@ -154,6 +155,9 @@ func (l *Ledger) decide(req lb.Request, answer func(lb.Request, time.Time) (lb.D
 	if l.waiting[req.Holder] = d.Reason(); d.Met {
 		delete(l.waiting, req.Holder)
 	}
+	if delete(l.unused, req.Holder); len(d.Unused) > 0 {
+		l.unused[req.Holder] = true
+	}
 	for _, r := range d.Refusals {
 		if r.Reason == lb.ReasonAwaitingLease {
 			l.onUse(r.Pool)
@@ -195,6 +199,7 @@ func (l *Ledger) Release(key lb.Holder) []lb.Grant {
 	}
 	delete(l.conflicts, key)
 	delete(l.waiting, key)
+	delete(l.unused, key)
 	l.wake(l.alloc.Release(key, l.now()))
 	l.used(had)
 	if key.Kind == lb.KindService {

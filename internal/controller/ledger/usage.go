@@ -21,6 +21,8 @@ func (l *Ledger) Usage(pool string) (u allocator.Usage, invalid error, ok bool) 
 type Census struct {
 	Pools   map[string]allocator.Usage
 	Waiting map[Lack]int
+	// PreferredUnused is the number of Services that have another address than the one they prefer.
+	PreferredUnused int
 }
 
 // Lack is a kind of holder that lacks an address, and the reason.
@@ -33,7 +35,7 @@ type Lack struct {
 func (l *Ledger) Census() Census {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c := Census{Pools: map[string]allocator.Usage{}, Waiting: map[Lack]int{}}
+	c := Census{Pools: map[string]allocator.Usage{}, Waiting: map[Lack]int{}, PreferredUnused: len(l.unused)}
 	for name := range l.pools.valid {
 		if u, ok := l.alloc.Usage(name); ok {
 			c.Pools[name] = u

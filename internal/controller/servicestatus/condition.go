@@ -8,6 +8,7 @@ import (
 
 	"github.com/fairlead-lb/fairlead/internal/kube"
 	"github.com/fairlead-lb/fairlead/internal/lb"
+	"github.com/fairlead-lb/fairlead/internal/metrics"
 	"github.com/fairlead-lb/fairlead/internal/netif"
 	"github.com/fairlead-lb/fairlead/internal/plan"
 	"github.com/fairlead-lb/fairlead/internal/view"
@@ -21,6 +22,7 @@ type condition struct {
 	free      []netip.Addr // those that are announced, and that no other host uses
 	taken     []taken      // those that another host used before Fairlead announced them
 	owners    []owner      // one for each address
+	degraded  []metrics.Degradation
 	reason    lb.Reason
 	message   string
 	fixes     []string // what to do about the addresses that are not announced
@@ -37,7 +39,7 @@ func (c *condition) withFix() string {
 // conditionFor returns the condition for the Service's addresses. An address that is announced by
 // only one of the two protocols counts as announced. A blocked one that clients cannot use does not.
 func conditionFor(addresses []announced, blocked []lb.Blocked) condition {
-	cond := condition{announced: true, reason: lb.ReasonAnnounced}
+	cond := condition{announced: true, reason: lb.ReasonAnnounced, degraded: degradations(addresses)}
 	var parts []string
 	for _, found := range addresses {
 		addr, why := found.announcement.Grant.Addr, found.announcement.Why()
@@ -83,6 +85,25 @@ func conditionFor(addresses []announced, blocked []lb.Blocked) condition {
 	}
 	cond.message = strings.Join(parts, "; ")
 	return cond
+}
+
+// degradations returns in which ways a Service with these addresses has less than it asks for.
+func degradations(addresses []announced) (out []metrics.Degradation) {
+	add := func(d metrics.Degradation, applies bool) {
+		if applies && !slices.Contains(out, d) {
+			out = append(out, d)
+		}
+	}
+	for i := range addresses {
+		a := &addresses[i].announcement
+		idle, owner := a.Idle() != "", a.Layer2.Owner.Node
+		add(metrics.NoEndpoints, idle)
+		add(metrics.OwnerWithoutEndpoints, !idle && a.OwnerLacksEndpoints())
+		add(metrics.SameNode, owner != "" && slices.ContainsFunc(addresses[:i], func(other announced) bool {
+			return other.announcement.Layer2.Owner.Node == owner && other.announcement.Grant.Addr.Is4() == a.Grant.Addr.Is4()
+		}))
+	}
+	return out
 }
 
 // addFixes adds what to do, each once.

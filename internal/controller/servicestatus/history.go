@@ -31,6 +31,7 @@ type past struct {
 	missingSince time.Time // since when an announcement has been missing; zero if none is
 	reason       lb.Reason // why the Service is not announced; 0 if it is
 	contested    bool      // it is announced, and another host claims one of its addresses
+	degraded     []metrics.Degradation
 
 	lastEvent lb.Reason // of the last event about the announcement; 0 if there was none
 	events    eventLimit
@@ -85,14 +86,17 @@ func (h *history) missing(svc types.NamespacedName, is bool, now time.Time) time
 	return max(0, p.missingSince.Add(announceDelay).Sub(now))
 }
 
-// record records why the Service is not announced, 0 if it is, and whether another host claims an
-// announced address. It reports whether such a claim is new.
-func (h *history) record(svc types.NamespacedName, reason lb.Reason, contested bool) (isNew bool) {
+// record records the Service's condition. It reports whether another host has begun to claim an
+// announced address.
+func (h *history) record(svc types.NamespacedName, cond *condition) (isNew bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	p := h.of[svc]
-	isNew = contested && !p.contested
-	p.reason, p.contested = reason, contested
+	isNew = cond.contested && !p.contested
+	p.reason, p.contested, p.degraded = cond.reason, cond.contested, cond.degraded
+	if cond.announced {
+		p.reason = 0
+	}
 	h.of[svc] = p
 	return isNew
 }
@@ -176,6 +180,19 @@ func (h *history) observed() map[metrics.Condition]int {
 	for _, p := range h.of {
 		for _, c := range p.observed {
 			out[metrics.Condition{Type: c.Type, Status: string(c.Status), Reason: c.Reason}]++
+		}
+	}
+	return out
+}
+
+// degraded counts the Services with each degradation.
+func (h *history) degraded() map[metrics.Degradation]int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	out := map[metrics.Degradation]int{}
+	for _, p := range h.of {
+		for _, d := range p.degraded {
+			out[d]++
 		}
 	}
 	return out

@@ -2,14 +2,18 @@ package servicestatus
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/fairlead-lb/fairlead/api/v1alpha1"
 	"github.com/fairlead-lb/fairlead/internal/controller/controllertest"
 	"github.com/fairlead-lb/fairlead/internal/kube"
+	"github.com/fairlead-lb/fairlead/internal/metrics"
 )
 
 func TestObservedConditions(t *testing.T) {
@@ -40,4 +44,40 @@ func TestObservedConditions(t *testing.T) {
 	b.setStatus(n2)
 	expect("True Leased;False ConnectionRefused;True Published;", 1)
 	expect("True Leased;False ConnectionRefused;True Published;", 0)
+}
+
+func TestDegraded(t *testing.T) {
+	const first, second = "192.0.2.100", "192.0.2.101"
+	for _, tt := range []struct {
+		name                string
+		onN1, onN2          []string
+		endpointOn          string
+		preferred, annotate bool
+		want                map[metrics.Degradation]int
+	}{
+		{name: "two nodes", onN1: []string{first}, onN2: []string{second}, endpointOn: "n1"},
+		{name: "one node", onN1: []string{first, second}, endpointOn: "n1", want: map[metrics.Degradation]int{metrics.SameNode: 1}},
+		{name: "an owner with an endpoint", onN1: []string{first}, endpointOn: "n1", preferred: true},
+		{name: "an owner without one", onN1: []string{first}, endpointOn: "n2", preferred: true, want: map[metrics.Degradation]int{metrics.OwnerWithoutEndpoints: 1}},
+		{name: "no endpoint at all", onN1: []string{first}, preferred: true, annotate: true, want: map[metrics.Degradation]int{metrics.NoEndpoints: 1}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			svc, advert, n1, n2 := controllertest.Service("web", slices.Concat(tt.onN1, tt.onN2)...), layer2Advert(), speaker("n1"), speaker("n2")
+			advert.Spec.PreferNodesWithEndpoints = tt.preferred
+			metav1.SetMetaDataAnnotation(&svc.ObjectMeta, v1alpha1.AnnotationAnnounceWithoutEndpoints, fmt.Sprint(tt.annotate))
+			for s, addresses := range map[*v1alpha1.Speaker][]string{n1: tt.onN1, n2: tt.onN2} {
+				for _, a := range addresses {
+					announcing(s, a)
+				}
+			}
+			objects := []client.Object{controllertest.Pool("lan", "192.0.2.100/30"), svc, node("n1"), node("n2"), n1, n2, advert}
+			if tt.endpointOn != "" {
+				objects = append(objects, endpoint(svc, tt.endpointOn))
+			}
+			b := open(t, objects...)
+			if condition, _ := b.reconcile(svc); !maps.Equal(b.Degraded(), tt.want) || len(b.Unannounced()) > 0 {
+				t.Errorf("%v, want %v; the condition is %s", b.Degraded(), tt.want, condition)
+			}
+		})
+	}
 }

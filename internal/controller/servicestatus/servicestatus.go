@@ -25,6 +25,7 @@ import (
 	"github.com/fairlead-lb/fairlead/internal/kube"
 	"github.com/fairlead-lb/fairlead/internal/kube/apiconn"
 	"github.com/fairlead-lb/fairlead/internal/lb"
+	"github.com/fairlead-lb/fairlead/internal/metrics"
 )
 
 // Controller writes the Announced condition of Services.
@@ -114,11 +115,7 @@ func (c *Controller) report(ctx context.Context, svc *corev1.Service, cond condi
 	if wait := c.history.missing(key, cond.pending, c.now()); wait > 0 {
 		return reconcile.Result{RequeueAfter: wait}, nil
 	}
-	why := cond.reason
-	if cond.announced {
-		why = 0
-	}
-	isNew := c.history.record(key, why, cond.contested)
+	isNew := c.history.record(key, &cond)
 	isNew = isNew || cond.reason == lb.ReasonConflict && conditionReason(svc) != cond.reason.String()
 	retry := c.settleConflicts(svc, &cond)
 	after := svc.DeepCopy()
@@ -194,3 +191,6 @@ func conditionReason(svc *corev1.Service) string {
 
 // Unannounced returns how many Services are not announced, by reason.
 func (c *Controller) Unannounced() map[lb.Reason]int { return c.history.reasons() }
+
+// Degraded returns how many announced Services have less than they ask for, by reason.
+func (c *Controller) Degraded() map[metrics.Degradation]int { return c.history.degraded() }
