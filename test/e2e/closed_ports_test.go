@@ -63,12 +63,13 @@ func tables(t *testing.T, n *lab.Host) string {
 // Closed ports of an address are refused at once, and open ones served, whatever rules kube-proxy
 // writes. No rule is left when the speaker ends, or is killed.
 func TestClosedPorts(t *testing.T) {
-	for _, mode := range []struct {
-		name string
-		in   *shared
-	}{{"nftables", &bare}, {"iptables", &byIPTables}} {
-		t.Run(mode.name, func(t *testing.T) {
-			c := mode.in.corner(t)
+	labs := map[string]*shared{lab.DefaultProxyMode(): &bare}
+	if lab.DefaultProxyMode() == lab.NFTables { // otherwise make test-kernel has chosen the mode
+		labs[lab.IPTables] = &byIPTables
+	}
+	for mode, in := range labs {
+		t.Run(mode, func(t *testing.T) {
+			c := in.corner(t)
 			f := &fairlead{corner: c}
 			f.start(t, nil, "--dataplane")
 			t.Cleanup(func() { f.stopSpeakers(t) })
@@ -87,6 +88,7 @@ func TestClosedPorts(t *testing.T) {
 					untilPinged(t, from, a)
 				}
 			}
+			untilValue(t, c.Nodes, 2, "fairlead_dataplane_addresses")
 			must(t, f.speakers[0].Kill())
 			stopAll(t, f.speakers[1:]...)
 			for _, n := range c.Nodes {

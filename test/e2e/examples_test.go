@@ -28,6 +28,9 @@ var examples = map[string]struct {
 	"tenants.yaml":           {&cluster, nil, exampleTenants},
 	"shared-ingress.yaml":    {&cluster, nil, exampleSharedIngress},
 	"sharing.yaml":           {&cluster, []string{"layer2.yaml"}, exampleSharing},
+	"sharing-local.yaml":     {&cluster, []string{"layer2.yaml"}, exampleSharingLocal},
+	"gateway-services.yaml":  {&cluster, nil, exampleGatewayServices},
+	"options.yaml":           {&cluster, nil, exampleOptions},
 	"claim.yaml":             {&cluster, []string{"layer2.yaml"}, exampleClaim},
 	"several-addresses.yaml": {&cluster, []string{"layer2.yaml"}, exampleSeveral},
 	"placement.yaml":         {&cluster, nil, examplePlacement},
@@ -232,10 +235,15 @@ func exampleSeveral(t *testing.T, c *corner) {
 	if distinct := slices.Compact(slices.Sorted(slices.Values(owners))); len(distinct) != 3 {
 		t.Errorf("the addresses are announced by %v", owners)
 	}
+	c.untilDegraded(t, 0, "SameNode")
+	request("4") // more than there are nodes
+	number(4)
+	c.untilDegraded(t, 1, "SameNode")
 	request("1")
 	if got := number(1); !slices.Equal(got, all[:1]) {
 		t.Errorf("of %v the Service keeps %v", all, got)
 	}
+	c.untilDegraded(t, 0, "SameNode")
 	request("2")
 	if got := number(2); got[0] != all[0] {
 		t.Errorf("with another address, %v became %v", all[0], got)

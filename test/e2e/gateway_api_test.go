@@ -37,6 +37,7 @@ func TestAddressesOfGateways(t *testing.T) {
 	})
 	c.has(t, envoy, "192.0.2.65", "2001:db8:7::6")
 	c.untilService(t, envoy, assigned, true, "Assigned", "192.0.2.70 is only preferred")
+	c.untilDegraded(t, 1, "PreferredAddressUnused")
 
 	c.pool(t, c.freshName("any"), "192.0.2.80/31")
 	c.has(t, c.service(t, "behind-nat", externalIPs("203.0.113.2")), "192.0.2.80")
@@ -44,4 +45,12 @@ func TestAddressesOfGateways(t *testing.T) {
 		s.ServiceAllocation = &v1alpha1.ServiceAllocation{NamespaceSelectors: []v1alpha1.LabelSelector{selects("team", "other")}}
 	}, "192.0.2.90/32")
 	c.has(t, c.service(t, "not-admitted", externalIPs("192.0.2.90")), "192.0.2.81")
+}
+
+// exampleGatewayServices: each Service gets the address of its Gateway, and clients reach it there.
+func exampleGatewayServices(t *testing.T, c *corner) {
+	for name, a := range map[string]string{"web-istio": "172.30.0.120", "envoy-web": "172.30.0.121", "cilium-gateway-web": "172.30.0.122", "web-nginx": "172.30.0.123"} {
+		c.reached(t, c.exampleService(t, "default", name, a, a))
+	}
+	c.untilDegraded(t, 0, "PreferredAddressUnused")
 }

@@ -14,11 +14,8 @@ import (
 	"github.com/fairlead-lb/fairlead/test/lab"
 )
 
-// metricsAt is where each program of this test tells its metrics, on its own host.
-const metricsAt = "127.0.0.1:7480"
-
 // scrape returns the metrics of a host's program, as text.
-func scrape(h *lab.Host) (string, error) { return scrapeAt(h, metricsAt) }
+func scrape(h *lab.Host) (string, error) { return scrapeAt(h, lab.Metrics) }
 
 func scrapeAt(h *lab.Host, endpoint string) (string, error) {
 	web := &http.Client{Transport: &http.Transport{DialContext: h.Dial, DisableKeepAlives: true}, Timeout: 2 * time.Second}
@@ -68,15 +65,25 @@ func untilValue(t *testing.T, hosts []*lab.Host, want float64, name string, labe
 	})
 }
 
+// untilControllerValue waits until a metric of the controller has a value.
+func (c *corner) untilControllerValue(t *testing.T, want float64, name string, labels ...string) {
+	t.Helper()
+	untilValue(t, []*lab.Host{c.ControlPlane}, want, name, labels...)
+}
+
+// untilDegraded waits until the controller counts so many Services as degraded for a reason.
+func (c *corner) untilDegraded(t *testing.T, want float64, reason string) {
+	t.Helper()
+	c.untilControllerValue(t, want, "fairlead_services_degraded", fmt.Sprintf("reason=%q", reason))
+}
+
 // TestMetrics: the metrics of the alerts have the right values.
 func TestMetrics(t *testing.T) {
 	c := bare.corner(t)
 	f := &fairlead{corner: c}
-	flags := []string{"--metrics-bind-address=" + metricsAt}
-	f.start(t, flags)
+	f.start(t, nil)
 	t.Cleanup(func() { f.stopSpeakers(t) })
 	t.Cleanup(func() { f.stopController(t) })
-	leader := []*lab.Host{c.ControlPlane}
 
 	c.pool(t, "small", "172.30.0.170-172.30.0.172")
 	c.create(t, &v1alpha1.L2Advertisement{ObjectMeta: meta1("all")})
@@ -85,13 +92,13 @@ func TestMetrics(t *testing.T) {
 	a := c.addresses(t, web)[0]
 	c.service(t, "lost", annotated("fairlead.dev/address-pool", "nowhere"))
 	c.service(t, "hollow") // without endpoints
-	untilValue(t, leader, 2, "fairlead_pool_assigned_addresses", `pool="small"`, `family="IPv4"`)
-	untilValue(t, leader, 1, "fairlead_pool_available_addresses", `pool="small"`)
-	untilValue(t, leader, 1, "fairlead_waiting_for_address", `kind="Service"`, `reason="UnknownPool"`)
-	untilValue(t, leader, 1, "fairlead_services_not_announced", `reason="NoEndpoints"`)
-	untilValue(t, leader, 1, "fairlead_services_not_announced")
-	untilValue(t, leader, 3, "fairlead_speakers")
-	untilValue(t, leader, 2, "fairlead_allocation_seconds_count")
+	c.untilControllerValue(t, 2, "fairlead_pool_assigned_addresses", `pool="small"`, `family="IPv4"`)
+	c.untilControllerValue(t, 1, "fairlead_pool_available_addresses", `pool="small"`)
+	c.untilControllerValue(t, 1, "fairlead_waiting_for_address", `kind="Service"`, `reason="UnknownPool"`)
+	c.untilControllerValue(t, 1, "fairlead_services_not_announced", `reason="NoEndpoints"`)
+	c.untilControllerValue(t, 1, "fairlead_services_not_announced")
+	c.untilControllerValue(t, 3, "fairlead_speakers")
+	c.untilControllerValue(t, 2, "fairlead_allocation_seconds_count")
 	untilValue(t, c.Nodes, 1, "fairlead_layer2_addresses")
 	untilValue(t, c.Nodes, 9, "fairlead_speaker_members") // each sees three
 
@@ -109,7 +116,7 @@ func TestMetrics(t *testing.T) {
 		{"leaving", func(p *lab.Process) { stopAll(t, p) }},
 		{"dead", func(p *lab.Process) { must(t, p.Kill()) }},
 	} {
-		c.moved(t, f, flags, a, owner, move.reason, move.lose)
+		c.moved(t, f, a, owner, move.reason, move.lose)
 		owner = c.owner(t, a)
 	}
 	untilValue(t, c.Nodes, 1, "fairlead_layer2_failover_seconds_count")
@@ -138,7 +145,7 @@ func quiet(t *testing.T, hosts []*lab.Host) {
 
 // moved has the owner's speaker lost, checks that the take-over is counted by its
 // reason, and starts the speaker again.
-func (c *corner) moved(t *testing.T, f *fairlead, flags []string, a netip.Addr, owner, reason string, lose func(*lab.Process)) {
+func (c *corner) moved(t *testing.T, f *fairlead, a netip.Addr, owner, reason string, lose func(*lab.Process)) {
 	t.Helper()
 	var others []*lab.Host
 	for n, h := range c.Nodes {
@@ -147,7 +154,7 @@ func (c *corner) moved(t *testing.T, f *fairlead, flags []string, a netip.Addr, 
 			continue
 		}
 		defer func() {
-			p, err := c.StartSpeaker(t.Context(), owner, flags...)
+			p, err := c.StartSpeaker(t.Context(), owner)
 			must(t, err)
 			must(t, p.Ready(t.Context()))
 			f.speakers[n] = p
@@ -182,7 +189,7 @@ func lint(t *testing.T, hosts ...*lab.Host) {
 func TestSecureMetricsAndProfiles(t *testing.T) {
 	const profilesAt = "127.0.0.1:7481"
 	c := control.corner(t)
-	c.controller(t, "--metrics-bind-address="+metricsAt, "--metrics-secure", "--pprof-bind-address="+profilesAt)
+	c.controller(t, "--metrics-secure", "--pprof-bind-address="+profilesAt)
 	kubectl := func(args ...string) string {
 		out, err := c.Kubectl(t.Context(), append(args, "--namespace", c.namespace)...)
 		must(t, err)
@@ -199,7 +206,7 @@ func TestSecureMetricsAndProfiles(t *testing.T) {
 		})
 	}
 	kubectl("create", "serviceaccount", "prometheus")
-	url, token := "https://"+metricsAt+"/metrics", "Bearer "+kubectl("create", "token", "prometheus")
+	url, token := "https://"+lab.Metrics+"/metrics", "Bearer "+kubectl("create", "token", "prometheus")
 	untilStatus("401", url, "")
 	untilStatus("401", url, "Bearer forged")
 	untilStatus("403", url, token)

@@ -17,9 +17,10 @@ import (
 // also with a mistake in the schedule. A run moves one without a loss.
 func examplePlacement(t *testing.T, c *corner) {
 	var services []*corev1.Service
+	var onN2 []*lab.Backend
 	for i := range 3 {
 		svc := c.service(t, fmt.Sprint("web-", i))
-		c.backend(t, svc, "n2")
+		onN2 = append(onN2, c.backend(t, svc, "n2"))
 		c.untilService(t, svc, announced, true, "Announced", "from n2")
 		services = append(services, svc)
 	}
@@ -51,6 +52,7 @@ func examplePlacement(t *testing.T, c *corner) {
 		t.Errorf("the owners are %v before a run", got)
 	}
 
+	scheduled := value(t, c.Nodes, "fairlead_layer2_takeovers_total", `reason="scheduled"`)
 	c.change(t, advert, func() { advert.Spec.Rebalance.Schedule = "* * * * *" })
 	lab.Eventually(t, 4*soon, func() error {
 		if got := owners(); !slices.Equal(got, []string{"n2", "n2", "n3"}) {
@@ -64,4 +66,11 @@ func examplePlacement(t *testing.T, c *corner) {
 			t.Errorf("a client lost packets: %v", r)
 		}
 	}
+	untilValue(t, c.Nodes, scheduled+1, "fairlead_layer2_takeovers_total", `reason="scheduled"`)
+
+	c.untilDegraded(t, 0, "OwnerWithoutEndpoints")
+	for _, b := range onN2 {
+		must(t, b.SetReady(t.Context(), false))
+	}
+	c.untilDegraded(t, 2, "OwnerWithoutEndpoints")
 }

@@ -108,7 +108,9 @@ func exampleProviderPrefix(t *testing.T, c *corner) {
 		c.advertisePrefix(t, old, 0)
 	})
 	c.untilPrints(t, []string{"explain", "pool", "lan"}, old+"/64, Deprecated")
-	c.plugin(t, "explain", "pool", "lan")
+	for _, state := range []string{"Preferred", "Deprecated"} {
+		c.untilControllerValue(t, 1, "fairlead_pool_prefixes", `pool="lan"`, state)
+	}
 	c.reserved(t, claim, "lan", next+"1001")
 	c.has(t, dns, "172.30.0.105", next+"1053", old+"1053")
 	c.has(t, c.service(t, "late", onlyIPv6), next+"1002")

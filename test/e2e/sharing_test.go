@@ -536,3 +536,19 @@ func TestSharedByServicesWithOtherPods(t *testing.T) {
 	c.untilOwner(t, a, "n2")
 	c.untilService(t, dns, announced, true, "Announced")
 }
+
+// exampleSharingLocal: the node with pods of both Services announces the address. Without such a node, a metric
+// counts the Service that is not served.
+func exampleSharingLocal(t *testing.T, c *corner) {
+	const address = "172.30.0.130"
+	web, ssh := c.exampleService(t, "default", "web", address, address), c.exampleService(t, "default", "ssh", address, address)
+	c.backend(t, web, "n1")
+	onN2 := c.backend(t, web, "n2")
+	c.backend(t, ssh, "n2")
+	for _, svc := range []*corev1.Service{web, ssh} {
+		c.untilService(t, svc, announced, true, "Announced", "from n2")
+	}
+	served(t, c.Client, ingress(web)[0])
+	must(t, onN2.SetReady(t.Context(), false))
+	c.untilControllerValue(t, 1, "fairlead_services_not_announced", `reason="EndpointsElsewhere"`)
+}

@@ -43,3 +43,14 @@ func TestAnnounceWithoutEndpoints(t *testing.T) {
 	c.untilVia(t, soon, c.Routers(), host(a))
 	c.untilService(t, web, announced, false, "NoEndpoints")
 }
+
+// exampleOptions: the Service answers ping before it has a pod, on an interface that is not excluded.
+func exampleOptions(t *testing.T, c *corner) {
+	svc := c.exampleService(t, "default", "game", "172.30.0.100", "172.30.0.149")
+	c.untilService(t, svc, announced, true, "Announced", "(eth0)", "no ready IPv4 endpoint")
+	untilPinged(t, c.Client, ingress(svc)[0])
+	c.untilPrints(t, []string{"explain", ingress(svc)[0].String()}, "excludes the interfaces", "wlan*")
+	c.untilDegraded(t, 1, "NoEndpoints")
+	c.reached(t, svc)
+	c.untilDegraded(t, 0, "NoEndpoints")
+}

@@ -14,6 +14,9 @@ import (
 // listen, on its host's loopback.
 const firstProbePort = 8081
 
+// Metrics is where speakers and the first controller serve their metrics, on their own hosts.
+const Metrics = "127.0.0.1:7480"
+
 // StartController builds Fairlead's controller and starts it on the control
 // plane, outside of a pod. There may be several; they are called controller,
 // controller-2, …
@@ -22,10 +25,13 @@ func (l *Lab) StartController(ctx context.Context, extra ...string) (*Process, e
 	if err != nil {
 		return nil, err
 	}
-	name := l.freeName("controller")
+	name, metrics := l.freeName("controller"), "0"
+	if name == "controller" {
+		metrics = Metrics
+	}
 	return l.ControlPlane.Start(name, slices.Concat([]string{
 		bin, "--kubeconfig", l.Kubeconfig(Controller), "--namespace", Namespace,
-		"--metrics-bind-address", "0", "--health-probe-bind-address", probes(name),
+		"--metrics-bind-address", metrics, "--health-probe-bind-address", probes(name),
 	}, extra)...)
 }
 
@@ -42,7 +48,7 @@ func (l *Lab) StartSpeaker(ctx context.Context, node string, extra ...string) (*
 	name := "speaker-" + node
 	return l.Node(node).Start(name, slices.Concat([]string{
 		bin, "--kubeconfig", l.Kubeconfig(Speaker), "--namespace", Namespace, "--node-name", node, "--state-dir", l.StateDir(),
-		"--metrics-bind-address", "0", "--health-probe-bind-address", probes(name),
+		"--metrics-bind-address", Metrics, "--health-probe-bind-address", probes(name),
 	}, extra)...)
 }
 
