@@ -18,6 +18,9 @@ func RESTConfig(kubeconfig, userAgent string) (*rest.Config, error) {
 	// No client-side limit: it would delay a burst of Services, and the API server protects itself
 	// by priority and fairness.
 	cfg.QPS = -1
+	// As kube-controller-manager does. Since Kubernetes 1.37 the API server would compress each event of a
+	// watch, once for every node.
+	cfg.DisableCompression = true
 	cfg.UserAgent = userAgent
 	return cfg, nil
 }
