@@ -6,8 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"os"
-	"runtime/debug"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -37,7 +35,7 @@ import (
 	"github.com/fairlead-lb/fairlead/internal/version"
 )
 
-// gcPercent is the value of GOGC. Most of the heap is the cache of the cluster's Services,
+// gcPercent is GOGC for a large heap. Most of the heap is the cache of the cluster's Services,
 // which is long-lived: Go's default of 100 would double the memory and save little work.
 const gcPercent = 50
 
@@ -72,9 +70,7 @@ func run(ctx context.Context, args []string, errs io.Writer) error {
 		}
 		return applyCRDs(ctx, api, o.crds)
 	}
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-	}
+	program.SetGCPercent(gcPercent)
 	var l lease
 	if o.leaderElect {
 		o.Wrap = l.Wrap

@@ -12,7 +12,6 @@ import (
 	"net/netip"
 	"os"
 	"path"
-	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -37,7 +36,7 @@ import (
 	"github.com/fairlead-lb/fairlead/internal/version"
 )
 
-// gcPercent is the value of GOGC. Most of the heap is data about the cluster's Services, which
+// gcPercent is GOGC for a large heap. Most of the heap is data about the cluster's Services, which
 // is long-lived: Go's default of 100 would double the memory on every node and save little
 // work.
 const gcPercent = 25
@@ -130,9 +129,7 @@ func run(ctx context.Context, args []string, errs io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-	}
+	program.SetGCPercent(gcPercent)
 	clock := clockcheck.New()
 	o.Wrap = clock.Wrap
 	mgr, err := o.Manager("fairlead-speaker", errs)
