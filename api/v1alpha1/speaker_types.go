@@ -294,7 +294,7 @@ type SpeakerAddress struct {
 	// interfaces are the names of the network interfaces on which it is announced.
 	//
 	// +optional
-	// +listType=set
+	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=1024
 	Interfaces []string `json:"interfaces,omitempty"`
 
@@ -302,7 +302,7 @@ type SpeakerAddress struct {
 	// namespace/name; serviceCount is the number of all. Example: ["shop/web"].
 	//
 	// +optional
-	// +listType=set
+	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=1024
 	Services []string `json:"services,omitempty"`
 

@@ -464,7 +464,7 @@ spec:
                         type: string
                       maxItems: 1024
                       type: array
-                      x-kubernetes-list-type: set
+                      x-kubernetes-list-type: atomic
                     serviceCount:
                       description: serviceCount is the number of Services that use
                         the address.
@@ -478,7 +478,7 @@ spec:
                         type: string
                       maxItems: 1024
                       type: array
-                      x-kubernetes-list-type: set
+                      x-kubernetes-list-type: atomic
                     since:
                       description: since is when this speaker became the owner of
                         the address.

@@ -3,7 +3,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
-    fairlead.dev/checksum: "113eef3d6b28e51722dda4461994cd560d05d3cb6891c1c0540bc289ec65da24"
+    fairlead.dev/checksum: "5c4b6925079519abbd18cb398eaa58570b1a51b2c5ada5ffd3850e56939374a8"
     helm.sh/resource-policy: keep
     controller-gen.kubebuilder.io/version: v0.22.0
   name: speakers.fairlead.dev
@@ -466,7 +466,7 @@ spec:
                         type: string
                       maxItems: 1024
                       type: array
-                      x-kubernetes-list-type: set
+                      x-kubernetes-list-type: atomic
                     serviceCount:
                       description: serviceCount is the number of Services that use
                         the address.
@@ -480,7 +480,7 @@ spec:
                         type: string
                       maxItems: 1024
                       type: array
-                      x-kubernetes-list-type: set
+                      x-kubernetes-list-type: atomic
                     since:
                       description: since is when this speaker became the owner of
                         the address.
