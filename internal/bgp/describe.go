@@ -67,7 +67,8 @@ func (a attempt) describe(err error) string {
 	case errors.Is(err, errNoKeepalive):
 		return fmt.Sprintf("%s sent an OPEN but no KEEPALIVE: it may drop this node's packets, as a router with TTL security does if ttlSecurity is not set", a.router)
 	case errors.Is(err, errRouterClosed) && a.opened == nil:
-		return fmt.Sprintf("%s closed the connection before it sent an OPEN: %s may not be configured there as a neighbour, or may be shut down there; check its log", a.router, a.local)
+		return fmt.Sprintf("%s closed the connection before it sent an OPEN: %s may not be configured there as a neighbour, or may be shut down there, "+
+			"or the router may wait for BFD (see bfdProfile); check its log", a.router, a.local)
 	case errors.Is(err, errRouterClosed):
 		return fmt.Sprintf("%s closed the connection without a NOTIFICATION; check its log", a.router)
 	case errors.Is(err, errStuck):

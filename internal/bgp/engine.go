@@ -218,8 +218,9 @@ func (e *Engine) Lost(peer, reason string) {
 	}
 }
 
-// Restored allows the session with a peer to come up again, immediately. It must also be
-// called for a lost peer that BFD no longer monitors.
+// Restored allows the session with a peer to come up again, immediately; a session that is not
+// established connects without waiting for connectTime. It must also be called for a lost
+// peer that BFD no longer monitors.
 func (e *Engine) Restored(peer string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

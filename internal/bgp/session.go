@@ -18,6 +18,13 @@ import (
 
 const bgpPort = lb.BGPPort
 
+// For eagerFor after BFD came up, attempts to connect are eagerInterval apart. A router may refuse connections
+// until its own side of BFD is up, as FRR 10 does, and that can be a second later.
+const (
+	eagerFor      = 1500 * time.Millisecond
+	eagerInterval = 200 * time.Millisecond
+)
+
 // session is the session with one peer: it connects, and reconnects after a failure.
 type session struct {
 	log              logr.Logger
@@ -39,6 +46,7 @@ type session struct {
 	mu              sync.Mutex // guards the fields below
 	peer            lb.BGPPeer
 	downReason      string      // why the session is kept down; empty if it is not
+	restored        time.Time   // when BFD last came up
 	conn            *connection // the session's connection, or the one on which OPENs are exchanged
 	opened          *openInfo   // the router's OPEN, if it was accepted
 	siblings        []netip.Addr
@@ -87,7 +95,7 @@ func (s *session) run(ctx context.Context) {
 			s.setFailing(failure)
 		}
 		if !retryNow {
-			s.pause(ctx, time.Until(next))
+			s.pause(ctx, next)
 		}
 	}
 }
@@ -98,16 +106,19 @@ func (s *session) setFailing(failure string) {
 }
 
 // pause waits until the next attempt, which starts connectTime after the start of the last
-// one. After a session that lasted longer it does not wait.
-func (s *session) pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
+// one. After a session that lasted longer it does not wait, and after BFD came up only briefly.
+func (s *session) pause(ctx context.Context, next time.Time) {
+	t := time.NewTimer(time.Until(next))
 	defer t.Stop()
 	for {
 		s.mu.Lock()
-		skip := s.retryNow || s.downReason != ""
+		skip, eager := s.retryNow || s.downReason != "", time.Since(s.restored) < eagerFor
 		s.mu.Unlock()
 		if skip {
 			return
+		}
+		if eager {
+			t.Reset(min(time.Until(next), eagerInterval))
 		}
 		select {
 		case <-t.C:
@@ -352,6 +363,10 @@ func (s *session) change(p lb.BGPPeer) {
 func (s *session) setDown(reason string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	defer s.wake.Poke()
+	if reason == "" {
+		s.restored = time.Now()
+	}
 	if s.downReason == reason {
 		return
 	}
@@ -364,7 +379,6 @@ func (s *session) setDown(reason string) {
 		}
 		s.cancelAttempt()
 	}
-	s.wake.Poke()
 }
 
 // Whether the router should keep this node's routes after a NOTIFICATION.

@@ -413,6 +413,26 @@ func TestLostBeforeKnown(t *testing.T) {
 	established(t, e, "tor")
 }
 
+// A router refuses connections until its BFD is up, which is a moment after that of this node. The session
+// does not wait for connectTime.
+func TestRouterRefusesWithoutBFD(t *testing.T) {
+	for _, wasUp := range []bool{false, true} {
+		s := newSink(t, func(s *sink) { s.closes.Store(true) })
+		e := newEngine(t)
+		applyTo(e, []lb.BGPPeer{s.peer(func(p *lb.BGPPeer) { p.ConnectTime = time.Hour })}, nil)
+		receive(t, "the first attempt", s.accepted)
+		eventually(t, "its failure", func() bool { return sessionOf(e, "tor").State == Active })
+		if wasUp {
+			e.Lost("tor", "BFD is down")
+		}
+		e.Restored("tor")
+		receive(t, "an attempt after BFD came up", s.accepted)
+		receive(t, "another one", s.accepted)
+		s.closes.Store(false)
+		established(t, e, "tor")
+	}
+}
+
 // BenchmarkLatency measures the time from Apply to the UPDATE at the router, with 1,000 other
 // routes.
 func BenchmarkLatency(b *testing.B) {
