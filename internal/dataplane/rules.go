@@ -27,6 +27,11 @@ import (
 //			ip daddr @ipv4 goto unserved
 //			ip6 daddr @ipv6 goto unserved
 //		}
+//		chain input {
+//			type filter hook input priority -10; policy accept;
+//			iif != lo ip daddr @ipv4 icmp type echo-request drop
+//			iif != lo ip6 daddr @ipv6 icmpv6 type echo-request drop
+//		}
 //		chain unserved {
 //			ct state invalid drop
 //			meta l4proto { icmp, icmpv6 } drop
@@ -39,7 +44,8 @@ import (
 //
 // In the hook forward, packets that a service proxy forwards have the address of a pod. A packet of an
 // open connection that connection tracking finds invalid has not, and must not end the connection.
-// Package ping answers echo requests; the kernel would report an error for each.
+// Package ping answers echo requests; the kernel would report an error for each, and so would kube-proxy in
+// IPVS mode, where they arrive in the hook input.
 func (t *Table) create() error {
 	conn, err := nftables.New(nftables.AsLasting(), nftables.WithSockOptions(createOwned))
 	if err != nil {
@@ -48,11 +54,11 @@ func (t *Table) create() error {
 	t.conn, t.sets, t.addrs = conn, map[lb.Family]sets{}, Addresses{}
 	table := &nftables.Table{Name: tableName, Family: nftables.TableFamilyINet}
 	unserved := conn.AddChain(&nftables.Chain{Table: table, Name: "unserved"})
-	accept := nftables.ChainPolicyAccept
-	forward := conn.AddChain(&nftables.Chain{
-		Table: table, Name: "forward", Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookForward,
-		Priority: nftables.ChainPriorityRef(*nftables.ChainPriorityFilter + 10), Policy: &accept, // after kube-proxy's rules
-	})
+	base := func(name string, hook *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
+		return conn.AddChain(&nftables.Chain{Table: table, Name: name, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: &priority, Policy: new(nftables.ChainPolicyAccept)})
+	}
+	forward := base("forward", nftables.ChainHookForward, 10) // after kube-proxy's rules
+	input := base("input", nftables.ChainHookInput, -10)      // before them
 	add := func(c *nftables.Chain, parts ...[]expr.Any) {
 		conn.AddRule(&nftables.Rule{Table: table, Chain: c, Exprs: slices.Concat(parts...)})
 	}
@@ -67,6 +73,7 @@ func (t *Table) create() error {
 		}
 		t.sets[f] = s
 		add(forward, to(f, s.announced), []expr.Any{&expr.Verdict{Kind: expr.VerdictGoto, Chain: unserved.Name}})
+		add(input, fromOutside, to(f, s.announced), echoRequest(f), drop)
 		add(unserved, to(f, s.recent), drop)
 	}
 	add(unserved, protocol(unix.IPPROTO_TCP), []expr.Any{&expr.Reject{Type: unix.NFT_REJECT_TCP_RST}})
@@ -112,7 +119,7 @@ func createOwned(conn *netlink.Conn) error {
 		_, err = conn.Receive()
 	}
 	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.EINVAL) {
-		return fmt.Errorf("Linux 5.12 or later is required: %w", err)
+		return fmt.Errorf("Linux 5.12 or later with CONFIG_NF_TABLES_INET is required: %w", err)
 	}
 	return err
 }
@@ -127,6 +134,20 @@ var invalid = []expr.Any{
 // protocol matches packets of a transport protocol.
 func protocol(number byte) []expr.Any {
 	return []expr.Any{&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, &expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{number}}}
+}
+
+// fromOutside matches packets that did not arrive on the loopback interface, which has the index 1.
+var fromOutside = []expr.Any{&expr.Meta{Key: expr.MetaKeyIIF, Register: 1}, &expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: binaryutil.NativeEndian.PutUint32(1)}}
+
+// echoRequest matches echo requests of a family (RFC 792; RFC 4443, 4.1).
+func echoRequest(f lb.Family) []expr.Any {
+	icmp, request := byte(unix.IPPROTO_ICMP), byte(8)
+	if f == lb.IPv6 {
+		icmp, request = unix.IPPROTO_ICMPV6, 128
+	}
+	return append(protocol(icmp),
+		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Len: 1},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{request}})
 }
 
 // to matches packets for addresses in the set.

@@ -50,6 +50,7 @@ func TestTable(t *testing.T) {
 	for _, want := range []string{
 		"table inet fairlead", "flags owner", "type filter hook forward priority filter + 10; policy accept;",
 		"ip daddr @ipv4 goto unserved", "ip6 daddr @ipv6 goto unserved", "ct state invalid drop", "ip daddr @ipv4-recent drop",
+		`iif != "lo" ip daddr @ipv4 icmp type echo-request drop`, `iif != "lo" ip6 daddr @ipv6 icmpv6 type echo-request drop`,
 		"reject with tcp reset", "reject", "192.0.2.100", "2001:db8::100", "192.0.2.100 expires",
 	} {
 		if !strings.Contains(got, want) {

@@ -148,3 +148,6 @@ type Host struct {
 	DefaultRoute map[string]bool     // interfaces of IPv4 default routes
 	Suppressing  map[string][]string // bridge -> ports with neigh_suppress (bridge(8)), which do not forward gratuitous ARP
 }
+
+// IPVS is the interface to which kube-proxy in IPVS mode adds the addresses of all Services.
+const IPVS = "kube-ipvs0"

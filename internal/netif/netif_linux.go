@@ -47,7 +47,7 @@ func List() (list []Interface, rest []Address, err error) {
 
 // serviceInterfaces are the interfaces to which service proxies (kube-proxy in IPVS mode,
 // kube-router) add the addresses of all Services.
-var serviceInterfaces = []string{"kube-ipvs0", "kube-dummy-if"}
+var serviceInterfaces = []string{IPVS, "kube-dummy-if"}
 
 // restOf returns the addresses that are on none of the interfaces, each once, sorted.
 func restOf(addrs []netlink.Addr, list []Interface, names map[int]string) (out []Address) {
@@ -339,6 +339,20 @@ func IsLocal(a netip.Addr) bool {
 	}
 	routes, err := h.RouteGet(a.AsSlice())
 	return err == nil && len(routes) > 0 && slices.Contains([]int{syscall.RTN_LOCAL, syscall.RTN_BROADCAST}, routes[0].Type)
+}
+
+// IsOnIPVS reports whether the address is on the interface IPVS.
+func IsOnIPVS(a netip.Addr) bool {
+	h, err := handle()
+	if err != nil {
+		return false
+	}
+	routes, err := h.RouteGetWithOptions(a.AsSlice(), &netlink.RouteGetOptions{FIBMatch: true}) // otherwise it has lo
+	if err != nil || len(routes) == 0 || routes[0].Type != syscall.RTN_LOCAL {
+		return false
+	}
+	link, err := h.LinkByIndex(routes[0].LinkIndex)
+	return err == nil && link.Attrs().Name == IPVS
 }
 
 // Route is the way of packets to an address through a router.

@@ -17,10 +17,6 @@ import (
 	"github.com/fairlead-lb/fairlead/internal/netif"
 )
 
-// ipvsInterface is the interface to which kube-proxy in IPVS mode adds the addresses of all
-// Services.
-const ipvsInterface = "kube-ipvs0"
-
 // Facts are the kernel's settings and what was observed on the network. Maps by name have
 // the interfaces that can announce.
 type Facts struct {
@@ -98,7 +94,7 @@ func heldAddresses(f Facts, s Services, interfaces []string) (out []Finding) {
 		on := f.Held[a].Interface
 		switch {
 		case !s.Has(a):
-		case on == ipvsInterface:
+		case on == netif.IPVS:
 			if a.Is4() {
 				byIPVS = append(byIPVS, a)
 			}
@@ -110,7 +106,7 @@ func heldAddresses(f Facts, s Services, interfaces []string) (out []Finding) {
 	if len(byIPVS) > 0 && len(answers) > 0 {
 		out = append(out, Finding{StrictARPMissing, fmt.Sprintf(
 			"kube-proxy in IPVS mode has %s (%d addresses of Services) on %s, and net.ipv4.conf.%s.arp_ignore is 0: the kernel answers for them even if another node announces them; "+
-				"set ipvs.strictARP: true in kube-proxy's configuration, and restart kube-proxy", byIPVS[0], len(byIPVS), ipvsInterface, answers[0])})
+				"set ipvs.strictARP: true in kube-proxy's configuration, and restart kube-proxy", byIPVS[0], len(byIPVS), netif.IPVS, answers[0])})
 	}
 	return out
 }

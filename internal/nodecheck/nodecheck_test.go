@@ -35,7 +35,7 @@ func (s services) HasFamily(f lb.Family) bool {
 
 func TestCheck(t *testing.T) {
 	vip, vip6, own := netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8::100"), netip.MustParseAddr("192.0.2.1")
-	ipvs, lo := netif.Held{Interface: ipvsInterface, Bits: 32}, netif.Held{Interface: "lo", Bits: 32}
+	ipvs, lo := netif.Held{Interface: netif.IPVS, Bits: 32}, netif.Held{Interface: "lo", Bits: 32}
 	tests := []struct {
 		name   string
 		change func(*Facts)

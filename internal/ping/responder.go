@@ -32,12 +32,13 @@ type Addresses = treemap.Map[netip.Addr, bool]
 // Responder answers echo requests for the addresses of the last Apply. Apply and Close must not be
 // called concurrently.
 type Responder struct {
-	log     logr.Logger
-	dial    func(netif.Interface, lb.Family) (conn, error)
-	isLocal func(netip.Addr) bool
-	ctx     context.Context // ends the waits for requests
-	stop    context.CancelFunc
-	wg      sync.WaitGroup
+	log           logr.Logger
+	dial          func(netif.Interface, lb.Family) (conn, error)
+	isLocal       func(netip.Addr) bool
+	kernelAnswers func(netip.Addr) bool
+	ctx           context.Context // ends the waits for requests
+	stop          context.CancelFunc
+	wg            sync.WaitGroup
 
 	addrs      atomic.Pointer[Addresses]
 	answers    int // number of those for which it answers
@@ -58,12 +59,15 @@ type connKey struct {
 	family lb.Family
 }
 
-// New returns a Responder without addresses.
-func New(log logr.Logger) *Responder {
+// New returns a Responder without addresses. dataplane says that package dataplane keeps the requests from
+// the kernel.
+func New(log logr.Logger, dataplane bool) *Responder {
 	r := &Responder{
 		log: log, dial: dial, isLocal: netif.IsLocal, conns: map[connKey]conn{}, received: map[lb.Family]*netif.Coverage{},
 		requests: rate.NewLimiter(maxRequests, maxPerAddress), recent: newRecent(),
 	}
+	// kube-proxy in IPVS mode rejects everything but the ports of Services (chain KUBE-IPVS-FILTER).
+	r.kernelAnswers = func(a netip.Addr) bool { return !dataplane && r.isLocal(a) && !netif.IsOnIPVS(a) }
 	r.addrs.Store(&Addresses{})
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	return r
@@ -159,9 +163,8 @@ func (r *Responder) answer(c conn) {
 			r.limited.Add(1)
 			continue
 		}
-		// The kernel answers for an address of its own, as with kube-proxy in IPVS mode. A sender with
-		// such an address, or with the broadcast address of a subnet, is forged.
-		if r.isLocal(e.pinged) || r.isLocal(e.sender) {
+		// A sender with an address of this node, or with the broadcast address of a subnet, is forged.
+		if r.kernelAnswers(e.pinged) || r.isLocal(e.sender) {
 			continue
 		}
 		if err := c.Send(e.reply, from); err != nil {

@@ -84,7 +84,7 @@ func (c *fakeConn) ping(t *testing.T, from, to string, number int) int {
 type lan map[string]*fakeConn
 
 func (l lan) responder() *Responder {
-	r := New(logr.Discard())
+	r := New(logr.Discard(), false)
 	r.dial = func(i netif.Interface, f lb.Family) (conn, error) {
 		if i.Name == "gone0" {
 			return nil, errors.New("no such interface")

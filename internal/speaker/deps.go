@@ -92,7 +92,7 @@ func NewDeps(cfg Config) Deps {
 		Gossip:     gossip,
 		Layer2:     announcer,
 		Routes:     routing.New(cfg.Routing, cfg.Log),
-		Ping:       ping.New(cfg.Log.WithName("ping")),
+		Ping:       ping.New(cfg.Log.WithName("ping"), cfg.Dataplane),
 		DHCP:       dhcpwatch.New(cfg.Log.WithName("dhcp")),
 		Extras:     extras.New(),
 		Proxy:      kubeproxy.New(cfg.Bind),

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -63,13 +64,12 @@ func tables(t *testing.T, n *lab.Host) string {
 // Closed ports of an address are refused at once, and open ones served, whatever rules kube-proxy
 // writes. No rule is left when the speaker ends, or is killed.
 func TestClosedPorts(t *testing.T) {
-	labs := map[string]*shared{lab.DefaultProxyMode(): &bare}
-	if lab.DefaultProxyMode() == lab.NFTables { // otherwise make test-kernel has chosen the mode
-		labs[lab.IPTables] = &byIPTables
-	}
-	for mode, in := range labs {
-		t.Run(mode, func(t *testing.T) {
-			c := in.corner(t)
+	for _, mode := range []struct {
+		name string
+		in   *shared
+	}{{"nftables", &bare}, {"iptables", &byIPTables}} {
+		t.Run(mode.name, func(t *testing.T) {
+			c := mode.in.corner(t)
 			f := &fairlead{corner: c}
 			f.start(t, nil, "--dataplane")
 			t.Cleanup(func() { f.stopSpeakers(t) })
@@ -100,6 +100,60 @@ func TestClosedPorts(t *testing.T) {
 				})
 			}
 		})
+	}
+}
+
+// An address that the nodes have as in kube-proxy's IPVS mode has one reply to each ping, and with the dataplane no error
+// besides. No kernel of the lab has both IPVS and the nftables that the dataplane needs: make test-kernel runs TestPing with
+// the real mode.
+func TestPingAsWithIPVS(t *testing.T) {
+	c := bare.corner(t)
+	addresses := []netip.Addr{netip.MustParseAddr("172.30.0.76"), netip.MustParseAddr("fd30::76")}
+	for _, n := range c.Nodes {
+		run := func(script string) {
+			_, err := n.Exec(context.Background(), "sh", "-ec", script)
+			must(t, err)
+		}
+		run(`sysctl -qw net.ipv4.conf.all.arp_ignore=1
+ip link add kube-ipvs0 type bridge
+ip addr add 172.30.0.76/32 dev kube-ipvs0
+ip addr add fd30::76/128 dev kube-ipvs0 nodad
+nft 'table inet ipvs { chain input { type filter hook input priority 0; ct state new ip daddr 172.30.0.76 counter reject; ct state new ip6 daddr fd30::76 counter reject; }; }'`)
+		t.Cleanup(func() {
+			run("nft delete table inet ipvs; ip link del kube-ipvs0; sysctl -qw net.ipv4.conf.all.arp_ignore=0")
+		})
+	}
+	f := &fairlead{corner: c}
+	f.start(t, nil, "--dataplane")
+	t.Cleanup(func() { f.stopSpeakers(t) })
+	t.Cleanup(func() { f.stopController(t) })
+	c.pool(t, "ipvs", "172.30.0.76/32", "fd30::76/128")
+	c.create(t, &v1alpha1.L2Advertisement{ObjectMeta: meta1("ipvs")})
+	web := c.service(t, "web", dualStack)
+	c.backends(t, web)
+	pingsRejected := func() (rejected bool) {
+		c.untilService(t, web, announced, true, "Announced")
+		for _, a := range addresses {
+			untilPinged(t, c.Client, a)
+		}
+		for _, n := range c.Nodes {
+			rules, err := n.Exec(t.Context(), "nft", "list", "table", "inet", "ipvs")
+			must(t, err)
+			rejected = rejected || bytes.Count(rules, []byte("packets 0 ")) < len(addresses)
+		}
+		return rejected
+	}
+	if pingsRejected() {
+		t.Error("the client gets errors despite the dataplane")
+	}
+	for i, n := range c.Nodes {
+		stopAll(t, f.speakers[i])
+		c.start(t, n.Name)
+		f.speakers[i] = c.speaker(n.Name)
+		must(t, f.speakers[i].Ready(t.Context()))
+	}
+	if !pingsRejected() {
+		t.Error("the rules of this test reject nothing")
 	}
 }
 
