@@ -182,15 +182,22 @@ func (c *apiAddress) powerOn(t *testing.T, nodes ...string) {
 		g.Go(func() error { return c.Node(n).PowerOn(ctx) })
 	}
 	must(t, g.Wait())
-	for _, n := range nodes {
-		g.Go(func() error { _, err := c.Node(n).StartAPIServer(t.Context()); return err })
-	}
-	must(t, g.Wait())
+	c.startServers(t, nodes...)
 	for _, n := range nodes {
 		c.start(t, n)
 		must(t, c.speaker(n).Ready(t.Context()))
 	}
 	c.joined(t, nodes...)
+}
+
+// startServers starts the API servers of these nodes at the same time.
+func (c *apiAddress) startServers(t *testing.T, nodes ...string) {
+	t.Helper()
+	var g errgroup.Group
+	for _, n := range nodes {
+		g.Go(func() error { _, err := c.Node(n).StartAPIServer(context.Background()); return err })
+	}
+	must(t, g.Wait())
 }
 
 // The API server with the address cannot reach etcd: it is replaced, but not in the time that an election

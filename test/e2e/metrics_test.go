@@ -18,7 +18,7 @@ import (
 func scrape(h *lab.Host) (string, error) { return scrapeAt(h, lab.Metrics) }
 
 func scrapeAt(h *lab.Host, endpoint string) (string, error) {
-	web := &http.Client{Transport: &http.Transport{DialContext: h.Dial, DisableKeepAlives: true}, Timeout: 2 * time.Second}
+	web := &http.Client{Transport: &http.Transport{DialContext: h.Dial, DisableKeepAlives: true}, Timeout: lab.Limit(2 * time.Second)}
 	res, err := web.Get("http://" + endpoint + "/metrics")
 	if err != nil {
 		return "", err

@@ -8,9 +8,11 @@ import (
 	"maps"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,6 +21,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/fairlead-lb/fairlead/api/v1alpha1"
+	"github.com/fairlead-lb/fairlead/internal/controlplane"
 	"github.com/fairlead-lb/fairlead/test/lab"
 )
 
@@ -35,20 +38,28 @@ type withoutAPI struct {
 	services []*corev1.Service
 	owners   map[netip.Addr]string
 	watches  map[netip.Addr]*lab.NeighbourWatch // the last one of each address
+	flags    []string                           // of the speakers
 }
 
 // newWithoutAPI returns a corner in which every Service is announced, and the speakers have saved
 // that.
 func newWithoutAPI(t *testing.T) *withoutAPI {
 	t.Helper()
-	c := &withoutAPI{corner: cluster.corner(t), owners: map[netip.Addr]string{}, watches: map[netip.Addr]*lab.NeighbourWatch{}}
+	c := withSavedState(t, cluster.corner(t))
+	t.Cleanup(func() { c.returnAPI(t) })
+	return c
+}
+
+// withSavedState is newWithoutAPI in any lab, for a test that starts the API server again itself.
+func withSavedState(t *testing.T, in *corner) *withoutAPI {
+	t.Helper()
+	c := &withoutAPI{corner: in, owners: map[netip.Addr]string{}, watches: map[netip.Addr]*lab.NeighbourWatch{}}
 	c.apply(t, layer2)
 	for i := range 2 * len(c.Nodes) {
 		svc := c.service(t, fmt.Sprint("web-", i))
 		c.services = append(c.services, svc)
 		c.create(t, endpointOf(svc))
 	}
-	t.Cleanup(func() { c.returnAPI(t) })
 	for _, svc := range c.services {
 		a := c.addresses(t, svc)[0]
 		c.owners[a] = onlyOwner(t, c.asking(t, a), soon)
@@ -112,7 +123,7 @@ func (c *withoutAPI) startAll(t *testing.T, nodes ...string) {
 	watches := c.askingForAll(t)
 	began := time.Now()
 	for _, n := range nodes {
-		c.start(t, n)
+		c.start(t, n, c.flags...)
 	}
 	var slowest time.Duration
 	for _, w := range watches {
@@ -121,7 +132,7 @@ func (c *withoutAPI) startAll(t *testing.T, nodes ...string) {
 	}
 	c.stay(t, watches)
 	t.Logf("all addresses were announced %v after the start", slowest.Round(time.Millisecond))
-	if slowest > announcedAgain {
+	if slowest > lab.Limit(announcedAgain) {
 		t.Errorf("the last address was announced %v after the start, want at most %v", slowest, announcedAgain)
 	}
 }
@@ -152,7 +163,62 @@ func (c *withoutAPI) stay(t *testing.T, watches map[netip.Addr]*lab.NeighbourWat
 func TestSpeakersStartWithoutAPIServer(t *testing.T) {
 	c := newWithoutAPI(t)
 	must(t, c.KillAPI())
+	c.restartOneThenAll(t)
+	c.staysAfterReturn(t)
+}
 
+// The same with three API servers, which the speakers reach by the address that Fairlead announces for them.
+func TestSpeakersStartWithoutThreeAPIServers(t *testing.T) {
+	api := newAPIAddress(t)
+	config, err := clientcmd.LoadFromFile(api.Kubeconfig(lab.Speaker))
+	must(t, err)
+	config.Clusters["lab"].Server = "https://" + netip.AddrPortFrom(lab.APIAddress, controlplane.DefaultPort).String()
+	flags := []string{"--kubeconfig", filepath.Join(api.Dir, "kubeconfig-by-address")}
+	must(t, clientcmd.WriteToFile(*config, flags[1]))
+	for _, n := range api.Nodes {
+		api.restartSpeaker(t, n.Name, flags...)
+		t.Cleanup(func() { api.restartSpeaker(t, n.Name) })
+	}
+	c := withSavedState(t, api.corner)
+	c.flags, c.apiStarted = flags, true
+	for _, n := range c.Nodes {
+		must(t, api.apiServer(n.Name).Kill())
+	}
+	startServers := sync.OnceFunc(func() { api.startServers(t, nodeNames(c.corner)...) })
+	t.Cleanup(startServers)
+	c.restartOneThenAll(t)
+	c.staysAfter(t, startServers)
+}
+
+// The clocks of the nodes are stepped back while the API server is away, so that the saved state and the
+// speakers' former runs are of the future. Nothing moves, and the Speakers report the clock afterwards.
+func TestSteppedClock(t *testing.T) {
+	if !lab.InGuest() {
+		t.Skip("namespaces have the clock of the machine; make test-kernel runs this test on a kernel with its own")
+	}
+	c := withSavedState(t, cluster.corner(t))
+	api, err := url.Parse(c.REST(lab.Speaker).Host) // outside of the guest
+	must(t, err)
+	routes := func(verb string) {
+		for _, n := range c.Nodes {
+			c.ip(t, n, "route "+verb+" blackhole "+api.Hostname())
+		}
+	}
+	routes("add")
+	unblock := sync.OnceFunc(func() { routes("del") })
+	t.Cleanup(unblock)
+	must(t, lab.StepClock(-30*time.Minute))
+	t.Cleanup(func() { must(t, lab.StepClock(30*time.Minute)) })
+	c.restartOneThenAll(t)
+	c.staysAfter(t, unblock)
+	for _, n := range c.Nodes {
+		c.untilClock(t, n.Name, false, v1alpha1.ReasonClockOff, "behind the API server's")
+	}
+}
+
+// restartOneThenAll kills and starts the speaker of one owner, and then all, while the API server is away.
+func (c *withoutAPI) restartOneThenAll(t *testing.T) {
+	t.Helper()
 	one := slices.Min(slices.Collect(maps.Values(c.owners)))
 	must(t, c.speaker(one).Kill())
 	watches := map[netip.Addr]*lab.NeighbourWatch{}
@@ -164,9 +230,9 @@ func TestSpeakersStartWithoutAPIServer(t *testing.T) {
 		}
 	}
 	began := time.Now()
-	c.start(t, one, "--metrics-bind-address", metricsAt)
+	c.start(t, one, c.flags...)
 	must(t, c.speaker(one).Ready(t.Context()))
-	if took := time.Since(began); took > announcedAgain {
+	if took := time.Since(began); took > lab.Limit(announcedAgain) {
 		t.Errorf("the speaker joined after %v, want at most %v", took, announcedAgain)
 	}
 	untilValue(t, []*lab.Host{c.Node(one)}, 1, "fairlead_speaker_running_from_saved_state")
@@ -178,10 +244,6 @@ func TestSpeakersStartWithoutAPIServer(t *testing.T) {
 	must(t, c.speaker(one).Ready(t.Context())) // it owns nothing, so startAll has not waited for it
 	if status := readyz(t, c.Node(one), "/api-server"); status != http.StatusInternalServerError {
 		t.Errorf("/readyz/api-server has status %d while the speaker runs from saved state", status)
-	}
-	c.staysAfterReturn(t)
-	if status := readyz(t, c.Node(one), "/api-server"); status != http.StatusOK {
-		t.Errorf("/readyz/api-server has status %d after the API server is back", status)
 	}
 }
 
@@ -198,8 +260,14 @@ func readyz(t *testing.T, n *lab.Host, check string) int {
 // staysAfterReturn starts the API server, and checks that no address moves.
 func (c *withoutAPI) staysAfterReturn(t *testing.T) {
 	t.Helper()
+	c.staysAfter(t, func() { must(t, c.StartAPI(t.Context())) })
+}
+
+// staysAfter checks that no address moves when a function has brought the API server back.
+func (c *withoutAPI) staysAfter(t *testing.T, bringBack func()) {
+	t.Helper()
 	watches := c.askingForAll(t)
-	must(t, c.StartAPI(t.Context()))
+	bringBack()
 	for _, n := range c.Nodes {
 		lab.Eventually(t, soon, func() error { // the Speaker's status may still be that of the killed process
 			if status := readyz(t, n, "/api-server"); status != http.StatusOK {

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"bytes"
 	"context"
 	_ "embed"
 	"errors"
@@ -82,11 +83,17 @@ func (g Guest) script(labDir string) string {
 	for _, v := range env {
 		fmt.Fprintf(&b, "export %s\n", quote(v))
 	}
-	fmt.Fprintf(&b, "host=%s dir=%s\nset --", quote(labDir), quote(g.Dir))
-	for _, word := range g.Command {
-		b.WriteString(" " + quote(word))
+	fmt.Fprintf(&b, "host=%s dir=%s\nset -- %s\n", quote(labDir), quote(g.Dir), commandLine(g.Command))
+	return b.String() + guestScript
+}
+
+// commandLine returns the words for a shell.
+func commandLine(argv []string) string {
+	words := make([]string, len(argv))
+	for i, word := range argv {
+		words[i] = quote(word)
 	}
-	return b.String() + "\n" + guestScript
+	return strings.Join(words, " ")
 }
 
 // quote returns a word for a shell.
@@ -119,6 +126,18 @@ func (p *Process) follow(ctx context.Context, to io.Writer) error {
 const controlPlaneEnv = "FAIRLEAD_LAB_CONTROL_PLANE"
 
 func controlPlaneOutside() string { return os.Getenv(controlPlaneEnv) }
+
+// InGuest reports whether this process runs in a Guest.
+func InGuest() bool { return controlPlaneOutside() != "" }
+
+// StepClock steps the clock of a Guest, which all its hosts share. It refuses to step that of a machine.
+func StepClock(by time.Duration) error {
+	if cpu, _ := os.ReadFile("/proc/cpuinfo"); !bytes.Contains(cpu, []byte("User Mode Linux")) {
+		return errors.New("lab: only the clock of a guest may be stepped")
+	}
+	_, err := run(context.Background(), "date", "--set", fmt.Sprintf("%+d seconds", int(by.Seconds())))
+	return err
+}
 
 // joinOutside connects the switch with that of the lab outside, and takes over its users.
 func (l *Lab) joinOutside(ctx context.Context) error {
