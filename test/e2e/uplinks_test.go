@@ -35,6 +35,28 @@ func (c *corner) ip(t *testing.T, h *lab.Host, commands ...string) {
 // port. The policy fail_over_mac decides whether the bond's MAC address changes with that.
 func TestBondUplink(t *testing.T) {
 	c := cluster.corner(t)
+	addresses := c.servicesOnBond(t)
+	for _, policy := range []string{"none", "active", "follow"} {
+		t.Run("fail_over_mac "+policy, func(t *testing.T) {
+			c.failEachPort(t, c.bond(t, c.Node("n1"), "active-backup fail_over_mac "+policy), addresses)
+		})
+	}
+}
+
+// The same with LACP between the node and the switch.
+func TestLACPUplink(t *testing.T) {
+	c := cluster.corner(t)
+	addresses := c.servicesOnBond(t)
+	ports := c.bond(t, c.Node("n1"), "802.3ad lacp_rate fast")
+	undo, err := lab.Aggregate(t.Context(), ports...)
+	must(t, err)
+	t.Cleanup(func() { must(t, undo()) })
+	c.failEachPort(t, ports, addresses)
+}
+
+// servicesOnBond creates Services in the subnets of a bond and its VLAN, and returns their addresses.
+func (c *corner) servicesOnBond(t *testing.T) (addresses []netip.Addr) {
+	t.Helper()
 	c.needs(t, "type bond")
 	c.needs(t, "link eth0 type vlan id 7")
 	c.pool(t, "bond", "172.30.78.100/31", "fd30:0:0:78::100/127")
@@ -47,45 +69,46 @@ func TestBondUplink(t *testing.T) {
 	t.Cleanup(func() {
 		c.ip(t, c.Client, "link del eth0.7", "addr del 172.30.78.200/24 dev eth0", "addr del fd30:0:0:78::200/64 dev eth0")
 	})
-	var addresses []netip.Addr
 	for _, pool := range []string{"bond", "vlan"} {
 		svc := c.service(t, pool, dualStack, annotated(v1alpha1.AnnotationAddressPool, pool))
 		c.backend(t, svc, "n2")
 		addresses = append(addresses, c.addresses(t, svc)...)
 	}
-	for _, policy := range []string{"none", "active", "follow"} {
-		t.Run("fail_over_mac "+policy, func(t *testing.T) {
-			ports := c.bond(t, c.Node("n1"), policy)
-			var probes []*lab.Probe
-			for _, a := range addresses {
-				served(t, c.Client, a)
-				p := c.Client.ProbeUDP(netip.AddrPortFrom(a, 80), calmly)
-				t.Cleanup(func() { p.Stop() })
-				answered(t, p, 20)
-				probes = append(probes, p)
-			}
-			for _, active := range []int{0, 1} { // to the other port and back
-				must(t, ports[active].Pull(t.Context()))
-				for i, p := range probes {
-					answered(t, p, 20)
-					t.Logf("%s after port %d failed: %v", addresses[i], active, p.Report())
-				}
-				must(t, ports[active].Plug(t.Context()))
-			}
-			for i, p := range probes {
-				if r := p.Stop(); r.LongestOutage > longestOutage {
-					t.Errorf("%s was not reachable for %v, want at most %v", addresses[i], r.LongestOutage, longestOutage)
-				}
-			}
-		})
+	return addresses
+}
+
+// failEachPort pulls and plugs the cables of a bond, one after the other, while clients use the addresses.
+func (c *corner) failEachPort(t *testing.T, ports []*lab.Cable, addresses []netip.Addr) {
+	t.Helper()
+	var probes []*lab.Probe
+	for _, a := range addresses {
+		served(t, c.Client, a)
+		p := c.Client.ProbeUDP(netip.AddrPortFrom(a, 80), calmly)
+		t.Cleanup(func() { p.Stop() })
+		answered(t, p, 20)
+		probes = append(probes, p)
+	}
+	for _, port := range ports {
+		must(t, port.Pull(t.Context()))
+		for i, p := range probes {
+			answered(t, p, 20)
+			t.Logf("%s after %s failed: %v", addresses[i], port.Interface, p.Report())
+		}
+		must(t, port.Plug(t.Context()))
+		answered(t, probes[0], 30) // LACP takes seconds to use a port again
+	}
+	for i, p := range probes {
+		if r := p.Stop(); r.LongestOutage > longestOutage {
+			t.Errorf("%s was not reachable for %v, want at most %v", addresses[i], r.LongestOutage, longestOutage)
+		}
 	}
 }
 
-// bond gives the node a bond of two cables, in the mode active-backup, with a VLAN. It goes when the
+// bond gives the node a bond of two cables, in this mode, with a VLAN. It goes when the
 // test ends.
-func (c *corner) bond(t *testing.T, node *lab.Host, policy string) (ports []*lab.Cable) {
+func (c *corner) bond(t *testing.T, node *lab.Host, mode string) (ports []*lab.Cable) {
 	t.Helper()
-	c.ip(t, node, "link add bond7 type bond mode active-backup miimon 50 fail_over_mac "+policy)
+	c.ip(t, node, "link add bond7 type bond miimon 50 mode "+mode)
 	t.Cleanup(func() { c.ip(t, node, "link del bond7") })
 	for i := range 2 {
 		name := fmt.Sprintf("port%d", i)

@@ -36,12 +36,13 @@ var guests = []struct {
 	{
 		name: "IPVS", proxy: lab.IPVS,
 		short: []string{"TestStrictARP", "TestTrafficReachesAllBackends"},
-		more:  []string{"TestLocalTrafficKeepsTheSource", "TestFailover", "TestHandOver", "TestSCTP"},
+		more:  []string{"TestLocalTrafficKeepsTheSource", "TestFailover", "TestHandOver", "TestSCTP", "TestPing"},
 	},
 	{
 		name: "iptables", proxy: lab.IPTables,
-		more: []string{"TestTrafficReachesAllBackends", "TestLocalTrafficKeepsTheSource", "TestSCTP", "TestBondUplink", "TestDummyInterface", "TestUnreliableNetwork"},
+		more: []string{"TestTrafficReachesAllBackends", "TestLocalTrafficKeepsTheSource", "TestSCTP", "TestBondUplink", "TestLACPUplink", "TestDummyInterface", "TestUnreliableNetwork"},
 	},
+	{name: "clock", proxy: lab.IPTables, more: []string{"TestSteppedClock"}},
 	{name: "VRF", proxy: lab.IPTables, more: []string{"TestBGPInVRF"}},
 }
 

@@ -47,3 +47,14 @@ func (c *Cable) set(ctx context.Context, state string) error {
 func (c *Cable) Remove(ctx context.Context) error {
 	return ipBatch(ctx, c.host.lab.sw.NS, []string{"link del " + c.port})
 }
+
+// Aggregate makes the switch's ports of these cables one link aggregation group with LACP, until undo.
+func Aggregate(ctx context.Context, cables ...*Cable) (undo func() error, err error) {
+	sw, group := cables[0].host.lab.sw.NS, cables[0].host.Name+"-lacp"
+	commands := []string{"link add " + group + " type bond mode 802.3ad miimon 50 lacp_rate fast"}
+	for _, c := range cables {
+		commands = append(commands, "link set "+c.port+" down nomaster", "link set "+c.port+" master "+group)
+	}
+	undo = func() error { return ipBatch(context.WithoutCancel(ctx), sw, []string{"link del " + group}) }
+	return undo, ipBatch(ctx, sw, append(commands, "link set "+group+" master br0 up"))
+}
