@@ -2,11 +2,12 @@
 # tcp-ao.sh DIR: prepares what TestTCPAO needs. Debian's kernels lack TCP-AO, so DIR/linux.uml is a
 # small one built from its source. DIR/root is a Debian with a BIRD that has TCP-AO.
 set -eu
+hack=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$1"
 cd "$1"
 
 apt-get install --yes -qq --no-install-recommends gcc libc6-dev flex bison bc xz-utils debootstrap >/dev/null
-[ -e root/usr/sbin/bird ] || debootstrap --variant=minbase --include=bird3 trixie root >/dev/null &
+"$hack/debian.sh" root bird3 &
 if [ ! -d linux-source-6.12 ]; then
 	apt-get download linux-source-6.12
 	dpkg --fsys-tarfile linux-source-6.12_*.deb | tar -xO ./usr/src/linux-source-6.12.tar.xz | tar -xJ

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -91,6 +92,11 @@ func (c *bgpCorner) peer(t *testing.T, name string, a netip.Addr, changes ...fun
 	}}
 	for _, change := range changes {
 		change(p)
+	}
+	if frr := c.Routers()[0]; os.Getenv(lab.RoutersEnv) != "" && p.Spec.BFDProfile == "" && a != c.Routers()[1].IPv4 && a != c.Routers()[1].IPv6 {
+		group := map[bool]string{false: "fairlead", true: "fairlead6"}[a == frr.IPv6]
+		c.tellFRR(t, "no neighbor "+group+" bfd") // FRR 10 would wait for it
+		t.Cleanup(func() { c.tellFRR(t, "neighbor "+group+" bfd", "neighbor "+group+" bfd profile fairlead") })
 	}
 	c.create(t, p)
 	c.peers = append(c.peers, p)

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// bird is BIRD 2. All that it keeps is where its command line says.
+// bird is BIRD 2 or 3. All that it keeps is where its command line says.
 type bird struct{ *Router }
 
 // birdMain includes the router's configuration. What stands before that makes
@@ -34,7 +34,7 @@ func (b bird) start(ctx context.Context) error {
 	if err := os.WriteFile(b.file("main.conf"), []byte(main), 0o600); err != nil {
 		return err
 	}
-	p, err := b.Host.Start("bird-"+b.Name, "bird", "-f", "-c", b.file("main.conf"), "-s", b.socket(), "-P", b.file("bird.pid"))
+	p, err := b.Host.Start("bird-"+b.Name, routerProgram("bird", "-f", "-c", b.file("main.conf"), "-s", b.socket(), "-P", b.file("bird.pid"))...)
 	if err != nil {
 		return err
 	}
@@ -59,9 +59,9 @@ func (b bird) command(ctx context.Context, commands ...string) ([]byte, error) {
 	if len(commands) != 1 {
 		return nil, fmt.Errorf("BIRD takes one command at a time, not %d", len(commands))
 	}
-	return b.Exec(ctx, append([]string{"birdc", "-s", b.socket()}, strings.Fields(commands[0])...)...)
+	return b.Exec(ctx, append(routerProgram("birdc", "-s", b.socket()), strings.Fields(commands[0])...)...)
 }
 
 func (b bird) socket() string { return b.file("bird.ctl") }
 
-func (b bird) shell() string { return "birdc -s '" + b.socket() + "'" }
+func (b bird) shell() string { return commandLine(routerProgram("birdc", "-s", b.socket())) }

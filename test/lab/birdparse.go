@@ -169,7 +169,7 @@ func parseBIRDPaths(text string) (map[netip.Prefix][]BGPPath, error) {
 		}
 		key, value, _ := strings.Cut(strings.TrimSpace(line), ":")
 		value = strings.TrimSpace(value)
-		if key == "Type" {
+		if key == "Type" || key == "source" { // of BIRD 2, and of BIRD 3
 			byBGP = strings.HasPrefix(value, "BGP")
 		}
 		birdPathFact(p, key, value)
@@ -188,22 +188,22 @@ func birdPathFact(p *BGPPath, key, value string) {
 		return &u
 	}
 	switch key {
-	case "BGP.origin":
+	case "BGP.origin", "bgp_origin":
 		p.Origin = value
 		if value == "Incomplete" {
 			p.Origin = "incomplete" // as FRR has it
 		}
-	case "BGP.as_path":
+	case "BGP.as_path", "bgp_path":
 		p.ASPath = value
-	case "BGP.next_hop": // the link-local one comes second
+	case "BGP.next_hop", "bgp_next_hop": // the link-local one comes second
 		p.NextHop, _ = netip.ParseAddr(strings.Fields(value + " -")[0])
-	case "BGP.med":
+	case "BGP.med", "bgp_med":
 		p.MED = number()
-	case "BGP.local_pref":
+	case "BGP.local_pref", "bgp_local_pref":
 		p.LocalPref = number()
-	case "BGP.community":
+	case "BGP.community", "bgp_community":
 		p.Communities = birdCommunities(value)
-	case "BGP.large_community":
+	case "BGP.large_community", "bgp_large_community":
 		p.LargeCommunities = birdCommunities(value)
 	}
 }

@@ -26,6 +26,9 @@ const (
 	// ProgramsEnv names a folder with the programs that are otherwise built from the repository.
 	ProgramsEnv = "FAIRLEAD_LAB_PROGRAMS"
 
+	// RoutersEnv names the root folder of another Debian, whose FRR and BIRD the routers run.
+	RoutersEnv = "FAIRLEAD_LAB_ROUTERS"
+
 	// SlownessEnv is the factor by which time limits are longer, and probes ask less often.
 	SlownessEnv = "FAIRLEAD_LAB_SLOWNESS"
 )

@@ -14,9 +14,9 @@ const frrDaemons = "/usr/lib/frr"
 
 // frr is FRR with all that it keeps inside of the lab's folder.
 //
-// Its programs insist on /run/frr and /var/tmp, and on a user of their own who
+// Its programs insist on /run/frr, /var/tmp and /var/lib, and on a user of their own who
 // cannot see into the lab's folder. So they get a mount namespace in which
-// those two are the lab's. It goes with the last of them, and a lab more or
+// these are the lab's. It goes with the last of them, and a lab more or
 // less on this machine makes no difference.
 type frr struct{ *Router }
 
@@ -25,6 +25,7 @@ const frrStart = `set -e
 mkdir -p /run/frr
 mount --bind "$1/run" /run/frr
 mount --bind "$1/tmp" /var/tmp
+mount --bind "$1/tmp" /var/lib
 shift
 exec "$@"`
 
@@ -32,7 +33,18 @@ func (f frr) needs() []Package { return frrPackages }
 
 func (f frr) configFile() string { return "frr.conf" }
 
-func (f frr) daemons() []string { return []string{"zebra", "bfdd", "bgpd"} }
+func (f frr) daemons() []string {
+	if hasMgmtd() {
+		return []string{"mgmtd", "zebra", "bfdd", "bgpd"}
+	}
+	return []string{"zebra", "bfdd", "bgpd"}
+}
+
+// hasMgmtd reports whether FRR has version 9 or later, in which that daemon has the configuration.
+func hasMgmtd() bool {
+	_, err := os.Stat(filepath.Join(os.Getenv(RoutersEnv), frrDaemons, "mgmtd"))
+	return err == nil
+}
 
 func (f frr) start(ctx context.Context) error {
 	if err := f.makeFolders(); err != nil {
@@ -43,10 +55,11 @@ func (f frr) start(ctx context.Context) error {
 		if old := f.lab.Process(name); old != nil && !old.exited() {
 			continue
 		}
-		p, err := f.Host.Start(name, "unshare", "--mount", "sh", "-c", frrStart, "frr", f.dir(),
-			filepath.Join(frrDaemons, daemon),
-			"--config_file", "/dev/null", // vtysh hands it out, see load
-			"--vty_port", "0", "--log", "stdout", "--log-level", "informational")
+		argv := []string{filepath.Join(frrDaemons, daemon), "--vty_port", "0", "--log", "stdout", "--log-level", "informational"}
+		if !hasMgmtd() {
+			argv = append(argv, "--config_file", "/dev/null") // vtysh hands it out, see load
+		}
+		p, err := f.Host.Start(name, append(routerProgram("unshare", "--mount", "sh", "-c", frrStart, "frr", f.dir()), argv...)...)
 		if err != nil {
 			return err
 		}
@@ -97,8 +110,8 @@ func (f frr) load(ctx context.Context) error {
 // reload lets FRR's own tool find out what is different.
 func (f frr) reload(ctx context.Context) error {
 	// It exits with 0 whatever happens to single lines, but it logs them.
-	out, err := f.Exec(ctx, filepath.Join(frrDaemons, "frr-reload.py"), "--reload", "--stdout",
-		"--confdir", f.dir(), "--rundir", f.file("tmp"), "--vty_socket", f.file("run"), f.file(f.configFile()))
+	out, err := f.Exec(ctx, routerProgram(filepath.Join(frrDaemons, "frr-reload.py"), "--reload", "--stdout",
+		"--confdir", f.dir(), "--rundir", f.file("tmp"), "--vty_socket", f.file("run"), f.file(f.configFile()))...)
 	return frrComplaint(out, err)
 }
 
@@ -116,10 +129,10 @@ func (f frr) vtysh(ctx context.Context, args ...string) ([]byte, error) {
 }
 
 func (f frr) vtyshArgs() []string {
-	return []string{"vtysh", "--vty_socket", f.file("run"), "--config_dir", f.dir(), "--histfile", f.file("history")}
+	return routerProgram("vtysh", "--vty_socket", f.file("run"), "--config_dir", f.dir(), "--histfile", f.file("history"))
 }
 
-func (f frr) shell() string { return "'" + strings.Join(f.vtyshArgs(), "' '") + "'" }
+func (f frr) shell() string { return commandLine(f.vtyshArgs()) }
 
 // frrComplaint makes an error of what FRR only says: a line that begins with %.
 func frrComplaint(out []byte, err error) error {

@@ -109,14 +109,20 @@ func parseFRRPaths(b []byte) (map[netip.Prefix][]BGPPath, error) {
 		Peer *struct{ PeerID string }
 	}
 	var table struct {
-		Routes map[netip.Prefix][]path
+		Routes map[netip.Prefix]json.RawMessage
 	}
 	if err := json.Unmarshal(b, &table); err != nil {
 		return nil, fmt.Errorf("FRR's routes: %w", err)
 	}
 	all := map[netip.Prefix][]BGPPath{}
-	for to, paths := range table.Routes {
-		for _, p := range paths {
+	for to, raw := range table.Routes {
+		var route struct{ Paths []path } // FRR 8 has only the list
+		if json.Unmarshal(raw, &route) != nil {
+			if err := json.Unmarshal(raw, &route.Paths); err != nil {
+				return nil, fmt.Errorf("FRR's routes to %s: %w", to, err)
+			}
+		}
+		for _, p := range route.Paths {
 			if p.Peer == nil { // the first entry is about the prefix itself
 				continue
 			}

@@ -271,6 +271,15 @@ func (l *Lab) noteRouter(r *Router) error {
 	return writeState(l.Dir, s)
 }
 
+// routerProgram returns the command line that runs a program of FRR or BIRD: that of RoutersEnv, if it is set.
+func routerProgram(argv ...string) []string {
+	root := os.Getenv(RoutersEnv)
+	if root == "" {
+		return argv
+	}
+	return append([]string{"unshare", "--mount", "sh", "-c", `mount --bind "$0/usr" /usr && PATH=/usr/sbin:/usr/bin exec "$@"`, root}, argv...)
+}
+
 // dir holds the router's configuration and its sockets.
 func (r *Router) dir() string { return filepath.Join(r.lab.Dir, r.Name) }
 
