@@ -18,10 +18,12 @@ FUZZTIME ?= 20s
 DURATION ?= 15m
 FOR ?= 1m
 TRAEFIK ?= $(or $(shell command -v traefik),bin/traefik/bin/traefik)
+LONG_TESTS := $(shell grep '^Test' hack/long-tests.txt | paste -sd '|')
+SUITES := test-long test-kubeadm test-ingress test-integrations test-routers test-tcp-ao test-kernel e2e-kubernetes
 PLUGINS := linux-amd64 linux-arm64 darwin-amd64 darwin-arm64 windows-amd64
 
 .DEFAULT_GOAL := help
-.PHONY: help docs docs-serve build test demo lab-up lab-down lint generate verify fuzz bench bench-scale images clean deps assets unit simulate cover test-install golden helm story plugins soak e2e-kubernetes test-kernel test-kubeadm test-ingress test-integrations test-tcp-ao test-all
+.PHONY: help docs docs-serve build test demo lab-up lab-down lint generate verify fuzz bench bench-scale images clean deps assets unit simulate cover test-install golden helm story plugins soak e2e-kubernetes test-kernel test-kubeadm test-ingress test-integrations test-routers test-tcp-ao test-long test-all
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -38,15 +40,21 @@ plugins: ## build the kubectl plugin for Linux, macOS and Windows into bin/plugi
 
 # What has a lab has the machine to itself: its clocks are real.
 test: DEPS := --tests
-test: deps verify assets ## check everything: generated files, lint, unit, API server and lab tests
+test: deps verify assets ## check generated files, lint, and run the unit, API server and lab tests except the long ones
 	CGO_ENABLED=1 go test -race -timeout 20m ./api/... ./cmd/... ./hack/... ./internal/...
 	@$(MAKE) --no-print-directory cover
 	@$(MAKE) --no-print-directory test-install
-	CGO_ENABLED=1 go test -race -timeout 1h -p 1 ./test/...
-	@echo "left out, and run by make test-all: test-kubeadm, test-ingress, test-integrations, test-tcp-ao, test-kernel, e2e-kubernetes"
+	CGO_ENABLED=1 go test -race -timeout 1h -p 1 -skip '^($(LONG_TESTS))$$' ./test/...
+	@echo "left out, and run by make test-long: $(subst |, ,$(LONG_TESTS))"
+	@echo "left out, and run by make test-all: $(SUITES)"
+
+test-long: DEPS := --tests
+test-long: deps assets ## run the lab tests that make test leaves out (hack/long-tests.txt), and build the plugin for other systems
+	@$(MAKE) --no-print-directory plugins PLUGINS='darwin-arm64 windows-amd64'
+	CGO_ENABLED=1 go test -race -timeout 1h -p 1 -run '^($(LONG_TESTS))$$' ./test/e2e ./test/story
 
 test-all: ## run make test and all suites that it leaves out; takes hours
-	for target in test test-kubeadm test-ingress test-integrations test-tcp-ao test-kernel e2e-kubernetes 'e2e-kubernetes ANNOUNCE=bgp' 'e2e-kubernetes PROXY=iptables'; do \
+	for target in test $(SUITES) 'e2e-kubernetes ANNOUNCE=bgp' 'e2e-kubernetes PROXY=iptables'; do \
 		$(MAKE) --no-print-directory $$target || exit 1; \
 	done
 	@echo "left out, as they run for as long as you choose: soak, simulate, fuzz"
@@ -87,6 +95,11 @@ e2e-kubernetes: deps assets ## run Kubernetes' own tests of Services; ANNOUNCE=b
 test-kernel: DEPS := --kernel
 test-kernel: deps assets ## run lab tests on another kernel: kube-proxy in IPVS mode, VRFs, bonds, VLANs, netem; SHORT=1 runs a few, FOCUS=regexp selects some
 	go test -count=1 -timeout 0 -v ./test/kernel -boot $(if $(SHORT),-short) $(if $(FOCUS),-focus='$(FOCUS)')
+
+test-routers: DEPS := --tests
+test-routers: deps assets ## run the tests of BGP with the FRR and BIRD of Debian's newest release
+	./hack/debian.sh bin/_routers bird3 frr frr-pythontools
+	FAIRLEAD_LAB_ROUTERS=$(CURDIR)/bin/_routers go test -count=1 -timeout 1h -v -run '$(or $(FOCUS),BGP|BFD)' ./test/e2e
 
 # Go ignores directories whose names begin with an underscore.
 test-tcp-ao: deps assets ## build a kernel with TCP-AO, and test sessions with BIRD 3 on it

@@ -2,7 +2,6 @@
 # Checks that what is generated and the go.mod files are up to date, that links in
 # the documentation lead somewhere, that no file has a word that we do not use
 # (hack/check/words), that workflows and dependency updates in .github are correct,
-# that the plugin builds for other systems than Linux,
 # and that the libraries in our programs may be shipped: by their licences, and
 # without a known vulnerability in what we call.
 set -eu
@@ -46,8 +45,5 @@ for m in $(git ls-files '*go.mod'); do
 done
 former='\(github\.com\|ghcr\.io\)/fairlead/' # the account belongs to others
 ! git grep -nI "$former" -- ':!hack/verify.sh' >&2 || { echo "verify: write fairlead-lb/ instead" >&2; status=1; }
-for os in darwin windows; do # people work there, and the plugin is all that they need
-	GOOS=$os go build -trimpath -o /dev/null ./cmd/kubectl-fairlead || { echo "verify: kubectl-fairlead does not build for $os" >&2; status=1; }
-done
 vulnerabilities || status=1
 exit $status
