@@ -83,7 +83,10 @@ func (h *Host) KubeadmInit(ctx context.Context, endpoint string) error {
 	}, object{
 		"apiVersion": kubeadmAPI, "kind": "ClusterConfiguration", "kubernetesVersion": version,
 		"controlPlaneEndpoint": endpoint, "networking": object{"serviceSubnet": serviceCIDRs},
-		"apiServer":         flag("shutdown-delay-duration", "5s"),
+		"apiServer": flag("shutdown-delay-duration", "5s"),
+		"etcd": object{"local": object{"extraArgs": []object{ // docs/control-plane.md, "What a client loses"
+			{"name": "heartbeat-interval", "value": "50"}, {"name": "election-timeout", "value": "250"},
+		}}},
 		"controllerManager": flag("flex-volume-plugin-dir", "/var/lib/kubelet/plugins"),
 	})
 	if err != nil {

@@ -1,6 +1,8 @@
 package story
 
 import (
+	"bytes"
+	"errors"
 	"flag"
 	"fmt"
 	"net/netip"
@@ -139,12 +141,34 @@ mv next.yaml manifests/kube-apiserver.yaml`)
 	}
 }
 
+// etcdLeader returns the node whose member of etcd is the leader.
+func (c *cluster) etcdLeader(t *testing.T) (node string) {
+	lab.Eventually(t, soon, func() error {
+		for _, n := range c.Nodes {
+			if out, _ := n.Exec(t.Context(), "curl", "-s", "--noproxy", "*", "http://127.0.0.1:2381/metrics"); bytes.Contains(out, []byte("\netcd_server_is_leader 1")) {
+				node = n.Name
+				return nil
+			}
+		}
+		return errors.New("etcd has no leader")
+	})
+	return node
+}
+
+// The worst case: the node runs the leader of etcd too.
 func (c *cluster) apiOwnerDies(t *testing.T) {
-	owner := c.owner(t, lab.APIAddress, "")
+	owner := c.etcdLeader(t)
+	if before := c.owner(t, lab.APIAddress, ""); before != owner {
+		lab.Eventually(t, soon, func() error { // it refuses until its API server is ready
+			_, err := c.Plugin(t.Context(), "move", lab.APIAddress.String(), "--to", owner, "--yes")
+			return err
+		})
+		c.owner(t, lab.APIAddress, before)
+	}
 	r := c.connectToAPIServer(t, lab.ProbeOptions{Patience: 900 * time.Millisecond}, func() {
 		began := time.Now()
 		must(t, c.Node(owner).PowerOff())
-		for _, path := range []string{"/version", "/api/v1/nodes"} { // the second needs etcd, which may have lost its leader
+		for _, path := range []string{"/version", "/api/v1/nodes"} { // the second needs etcd
 			lab.Eventually(t, soon, func() error {
 				_, err := c.Kubectl(t.Context(), "--request-timeout", "300ms", "get", "--raw", path)
 				return err
