@@ -97,11 +97,12 @@ test-kernel: deps assets ## run lab tests on another kernel: kube-proxy in IPVS 
 	go test -count=1 -timeout 0 -v ./test/kernel -boot $(if $(SHORT),-short) $(if $(FOCUS),-focus='$(FOCUS)')
 
 # After the 50,000 routes of TestBGPImportsNothing, BIRD 3.1.8 no longer updates its kernel's routes reliably.
+# TestBGPWithoutAPI restarts FRR with the recipe, which then waits for BFD.
 test-routers: DEPS := --tests
 test-routers: deps assets ## run the tests of BGP with the FRR and BIRD of Debian's newest release
 	./hack/debian.sh bin/_routers bird3 frr frr-pythontools
 	FAIRLEAD_LAB_ROUTERS=$(CURDIR)/bin/_routers go test -count=1 -timeout 1h -v ./test/e2e \
-		-run '$(or $(FOCUS),BGP|BFD)' -skip 'ImportsNothing|ChangesDisturbNoSession|Migration|APIAddress'
+		-run '$(or $(FOCUS),BGP|BFD)' -skip 'ImportsNothing|BGPWithoutAPI|ChangesDisturbNoSession|Migration|APIAddress'
 
 # Go ignores directories whose names begin with an underscore.
 test-tcp-ao: deps assets ## build a kernel with TCP-AO, and test sessions with BIRD 3 on it
