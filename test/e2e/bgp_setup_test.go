@@ -93,8 +93,8 @@ func (c *bgpCorner) peer(t *testing.T, name string, a netip.Addr, changes ...fun
 	for _, change := range changes {
 		change(p)
 	}
-	if frr := c.Routers()[0]; os.Getenv(lab.RoutersEnv) != "" && p.Spec.BFDProfile == "" && a != c.Routers()[1].IPv4 && a != c.Routers()[1].IPv6 {
-		group := map[bool]string{false: "fairlead", true: "fairlead6"}[a == frr.IPv6]
+	if rs := c.Lab.Routers(); os.Getenv(lab.RoutersEnv) != "" && p.Spec.BFDProfile == "" && len(rs) > 1 && a != rs[1].IPv4 && a != rs[1].IPv6 {
+		group := map[bool]string{false: "fairlead", true: "fairlead6"}[a == rs[0].IPv6]
 		c.tellFRR(t, "no neighbor "+group+" bfd") // FRR 10 would wait for it
 		t.Cleanup(func() { c.tellFRR(t, "neighbor "+group+" bfd", "neighbor "+group+" bfd profile fairlead") })
 	}
