@@ -278,10 +278,10 @@ func (c *ndpConn) Next() (frame, error) {
 	}
 }
 
-// Answer sends the advertisement to the querier, or to all nodes if the query was for
-// duplicate address detection, which has no sender address (RFC 4861, 7.2.4).
 func (c *ndpConn) HasUnread() bool { return c.packets.HasUnread() }
 
+// Answer sends the advertisement to the querier, or to all nodes if the query was for
+// duplicate address detection, which has no sender address (RFC 4861, 7.2.4).
 func (c *ndpConn) Answer(f frame) error {
 	if f.Sender.IsUnspecified() {
 		return c.advertise(f.Target, false, netip.IPv6LinkLocalAllNodes())
