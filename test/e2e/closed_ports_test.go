@@ -70,10 +70,7 @@ func TestClosedPorts(t *testing.T) {
 	}{{"nftables", &bare}, {"iptables", &byIPTables}} {
 		t.Run(mode.name, func(t *testing.T) {
 			c := mode.in.corner(t)
-			f := &fairlead{corner: c}
-			f.start(t, nil, "--dataplane")
-			t.Cleanup(func() { f.stopSpeakers(t) })
-			t.Cleanup(func() { f.stopController(t) })
+			f := c.startFairlead(t, nil, "--dataplane")
 			c.pool(t, "closed", "172.30.0.73/32", "fd30::73/128")
 			c.create(t, &v1alpha1.L2Advertisement{ObjectMeta: meta1("closed")})
 			web := c.service(t, "web", dualStack)
@@ -123,10 +120,7 @@ nft 'table inet ipvs { chain input { type filter hook input priority 0; ct state
 			run("nft delete table inet ipvs; ip link del kube-ipvs0; sysctl -qw net.ipv4.conf.all.arp_ignore=0")
 		})
 	}
-	f := &fairlead{corner: c}
-	f.start(t, nil, "--dataplane")
-	t.Cleanup(func() { f.stopSpeakers(t) })
-	t.Cleanup(func() { f.stopController(t) })
+	f := c.startFairlead(t, nil, "--dataplane")
 	c.pool(t, "ipvs", "172.30.0.76/32", "fd30::76/128")
 	c.create(t, &v1alpha1.L2Advertisement{ObjectMeta: meta1("ipvs")})
 	web := c.service(t, "web", dualStack)

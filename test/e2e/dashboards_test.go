@@ -44,10 +44,7 @@ func monitored(t *testing.T, rules string) (*fairlead, *prometheus) {
 	if _, err := exec.LookPath("prometheus"); err != nil {
 		t.Skip("there is no prometheus; Debian's package of that name brings it (make deps)")
 	}
-	f := &fairlead{corner: seen.corner(t)}
-	f.start(t, metricsToOthers)
-	t.Cleanup(func() { f.stopSpeakers(t) })
-	t.Cleanup(func() { f.stopController(t) })
+	f := seen.corner(t).startFairlead(t, metricsToOthers)
 	return f, f.prometheus(t, rules)
 }
 

@@ -33,10 +33,7 @@ func TestExcludeInterfaces(t *testing.T) {
 // Promiscuous mode ends with the speaker.
 func TestPromiscuousMode(t *testing.T) {
 	c := bare.corner(t)
-	f := &fairlead{corner: c}
-	f.start(t, nil, "--promiscuous=eth*")
-	t.Cleanup(func() { f.stopSpeakers(t) })
-	t.Cleanup(func() { f.stopController(t) })
+	f := c.startFairlead(t, nil, "--promiscuous=eth*")
 	c.pool(t, "wifi", "172.30.0.75/32", "fd30::75/128")
 	c.create(t, &v1alpha1.L2Advertisement{ObjectMeta: meta1("wifi")})
 	c.reached(t, c.service(t, "web", dualStack))

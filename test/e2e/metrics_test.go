@@ -80,10 +80,7 @@ func (c *corner) untilDegraded(t *testing.T, want float64, reason string) {
 // TestMetrics: the metrics of the alerts have the right values.
 func TestMetrics(t *testing.T) {
 	c := bare.corner(t)
-	f := &fairlead{corner: c}
-	f.start(t, nil)
-	t.Cleanup(func() { f.stopSpeakers(t) })
-	t.Cleanup(func() { f.stopController(t) })
+	f := c.startFairlead(t, nil)
 
 	c.pool(t, "small", "172.30.0.170-172.30.0.172")
 	c.create(t, &v1alpha1.L2Advertisement{ObjectMeta: meta1("all")})

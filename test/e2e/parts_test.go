@@ -19,6 +19,16 @@ type fairlead struct {
 	speakers   []*lab.Process // by node
 }
 
+// startFairlead starts a Fairlead as start does, and stops it when the test ends.
+func (c *corner) startFairlead(t *testing.T, flags []string, more ...string) *fairlead {
+	t.Helper()
+	f := &fairlead{corner: c}
+	f.start(t, flags, more...)
+	t.Cleanup(func() { f.stopSpeakers(t) })
+	t.Cleanup(func() { f.stopController(t) })
+	return f
+}
+
 // start starts a controller and a speaker on each node, with these flags and, for the
 // speakers, some more.
 func (f *fairlead) start(t *testing.T, flags []string, more ...string) {
