@@ -19,11 +19,11 @@ DURATION ?= 15m
 FOR ?= 1m
 TRAEFIK ?= $(or $(shell command -v traefik),bin/traefik/bin/traefik)
 LONG_TESTS := $(shell grep '^Test' hack/long-tests.txt | paste -sd '|')
-SUITES := test-long test-kubeadm test-ingress test-integrations test-routers test-tcp-ao test-kernel e2e-kubernetes
+SUITES := test-long test-kubeadm test-ingress test-integrations test-routers test-built-kernel test-kernel e2e-kubernetes
 PLUGINS := linux-amd64 linux-arm64 darwin-amd64 darwin-arm64 windows-amd64
 
 .DEFAULT_GOAL := help
-.PHONY: help docs docs-serve build test demo lab-up lab-down lint generate verify fuzz bench bench-scale images clean deps assets unit simulate cover test-install golden helm story plugins soak e2e-kubernetes test-kernel test-kubeadm test-ingress test-integrations test-routers test-tcp-ao test-long test-all
+.PHONY: help docs docs-serve build test demo lab-up lab-down lint generate verify fuzz bench bench-scale images clean deps assets unit simulate cover test-install golden helm story plugins soak e2e-kubernetes test-kernel test-kubeadm test-ingress test-integrations test-routers test-built-kernel test-long test-all
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -105,9 +105,11 @@ test-routers: deps assets ## run the tests of BGP with the FRR and BIRD of Debia
 		-run '$(or $(FOCUS),BGP|BFD)' -skip 'ImportsNothing|BGPWithoutAPI|ChangesDisturbNoSession|Migration|APIAddress'
 
 # Go ignores directories whose names begin with an underscore.
-test-tcp-ao: deps assets ## build a kernel with TCP-AO, and test sessions with BIRD 3 on it
-	./hack/tcp-ao.sh bin/_tcp-ao
-	go test -count=1 -v -run TestTCPAO ./test/kernel -tcp-ao=$(CURDIR)/bin/_tcp-ao
+test-built-kernel: DEPS := --kernel
+test-built-kernel: deps assets ## build a kernel, and test TCP-AO with BIRD 3, and the dataplane with IPVS, on it
+	./hack/kernel.sh bin/_kernel
+	./hack/debian.sh bin/_kernel/root bird3
+	go test -count=1 -timeout 0 -v -run 'TestTCPAO|TestDataplaneWithIPVS' ./test/kernel -built=$(CURDIR)/bin/_kernel
 
 # A run has no time limit as a whole: each of its steps has one.
 soak: DEPS := --tests

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -21,14 +20,16 @@ var byIPTables = shared{options: lab.Options{ProxyMode: "iptables"}, prepare: (*
 
 // knock sends something to a port, and returns the error that comes back.
 func knock(from *lab.Host, network string, to netip.AddrPort) error {
+	// Longer than a second: at one packet a second, redirects use up all of the kernel's rate limit for errors. And
+	// TCP may act only on the ICMP error for its second SYN, if the first one arrives while connect(2) holds the socket.
+	const patience = 1500 * time.Millisecond
 	return from.Do(func() error {
-		conn, err := net.DialTimeout(network, to.String(), time.Second)
+		conn, err := net.DialTimeout(network, to.String(), patience)
 		if err != nil {
 			return err
 		}
 		defer conn.Close()
-		// Longer than a second: at one packet a second, redirects use up all of the kernel's rate limit for errors.
-		if err := conn.SetDeadline(time.Now().Add(1200 * time.Millisecond)); err != nil {
+		if err := conn.SetDeadline(time.Now().Add(patience)); err != nil {
 			return err
 		}
 		if _, err := conn.Write([]byte("x")); err != nil {
@@ -64,91 +65,85 @@ func tables(t *testing.T, n *lab.Host) string {
 // Closed ports of an address are refused at once, and open ones served, whatever rules kube-proxy
 // writes. No rule is left when the speaker ends, or is killed.
 func TestClosedPorts(t *testing.T) {
-	for _, mode := range []struct {
-		name string
-		in   *shared
-	}{{"nftables", &bare}, {"iptables", &byIPTables}} {
-		t.Run(mode.name, func(t *testing.T) {
-			c := mode.in.corner(t)
-			f := c.startFairlead(t, nil, "--dataplane")
-			c.pool(t, "closed", "172.30.0.73/32", "fd30::73/128")
-			c.create(t, &v1alpha1.L2Advertisement{ObjectMeta: meta1("closed")})
-			web := c.service(t, "web", dualStack)
-			c.backends(t, web)
-			for _, a := range c.addresses(t, web) {
-				// The client behind the router waits for the end of the ten seconds. The one in the LAN would use up
-				// its ICMP errors meanwhile: docs/ping.md, "Refuse closed ports".
-				for _, from := range []*lab.Host{c.Far, c.Client} {
-					served(t, from, a)
-					untilRefused(t, from, a)
-					served(t, from, a)
-					untilPinged(t, from, a)
-				}
+	t.Run("nftables", func(t *testing.T) { closedPorts(t, bare.corner(t)) })
+	t.Run("iptables", func(t *testing.T) { closedPorts(t, byIPTables.corner(t)) })
+}
+
+func TestClosedPortsWithIPVS(t *testing.T) {
+	requireIPVS(t)
+	closedPorts(t, bare.corner(t))
+}
+
+func closedPorts(t *testing.T, c *corner) {
+	f := c.startFairlead(t, nil, "--dataplane")
+	for _, a := range c.openPort(t) {
+		// The client behind the router waits for the end of the ten seconds. The one in the LAN would use up
+		// its ICMP errors meanwhile: docs/ping.md, "Refuse closed ports".
+		for _, from := range []*lab.Host{c.Far, c.Client} {
+			served(t, from, a)
+			untilRefused(t, from, a)
+			served(t, from, a)
+			untilPinged(t, from, a)
+		}
+	}
+	untilValue(t, c.Nodes, 2, "fairlead_dataplane_addresses")
+	must(t, f.speakers[0].Kill())
+	stopAll(t, f.speakers[1:]...)
+	for _, n := range c.Nodes {
+		lab.Eventually(t, soon, func() error {
+			if found := tables(t, n); strings.Contains(found, "fairlead") {
+				return fmt.Errorf("%s still has the table: %s", n.Name, found)
 			}
-			untilValue(t, c.Nodes, 2, "fairlead_dataplane_addresses")
-			must(t, f.speakers[0].Kill())
-			stopAll(t, f.speakers[1:]...)
-			for _, n := range c.Nodes {
-				lab.Eventually(t, soon, func() error {
-					if found := tables(t, n); strings.Contains(found, "fairlead") {
-						return fmt.Errorf("%s still has the table: %s", n.Name, found)
-					}
-					return nil
-				})
-			}
+			return nil
 		})
 	}
 }
 
-// An address that the nodes have as in kube-proxy's IPVS mode has one reply to each ping, and with the dataplane no error
-// besides. No kernel of the lab has both IPVS and the nftables that the dataplane needs: make test-kernel runs TestPing with
-// the real mode.
-func TestPingAsWithIPVS(t *testing.T) {
-	c := bare.corner(t)
-	addresses := []netip.Addr{netip.MustParseAddr("172.30.0.76"), netip.MustParseAddr("fd30::76")}
-	for _, n := range c.Nodes {
-		run := func(script string) {
-			_, err := n.Exec(context.Background(), "sh", "-ec", script)
-			must(t, err)
-		}
-		run(`sysctl -qw net.ipv4.conf.all.arp_ignore=1
-ip link add kube-ipvs0 type bridge
-ip addr add 172.30.0.76/32 dev kube-ipvs0
-ip addr add fd30::76/128 dev kube-ipvs0 nodad
-nft 'table inet ipvs { chain input { type filter hook input priority 0; ct state new ip daddr 172.30.0.76 counter reject; ct state new ip6 daddr fd30::76 counter reject; }; }'`)
-		t.Cleanup(func() {
-			run("nft delete table inet ipvs; ip link del kube-ipvs0; sysctl -qw net.ipv4.conf.all.arp_ignore=0")
-		})
-	}
-	f := c.startFairlead(t, nil, "--dataplane")
-	c.pool(t, "ipvs", "172.30.0.76/32", "fd30::76/128")
-	c.create(t, &v1alpha1.L2Advertisement{ObjectMeta: meta1("ipvs")})
+// openPort returns the addresses of a new Service, one of each family.
+func (c *corner) openPort(t *testing.T) []netip.Addr {
+	t.Helper()
+	c.pool(t, "closed", "172.30.0.73/32", "fd30::73/128")
+	c.create(t, &v1alpha1.L2Advertisement{ObjectMeta: meta1("closed")})
 	web := c.service(t, "web", dualStack)
 	c.backends(t, web)
-	pingsRejected := func() (rejected bool) {
-		c.untilService(t, web, announced, true, "Announced")
+	return c.addresses(t, web)
+}
+
+// In IPVS mode kube-proxy rejects echo requests. With the dataplane a client gets the replies alone.
+func TestPingErrorsWithIPVS(t *testing.T) {
+	requireIPVS(t)
+	c := bare.corner(t)
+	f := c.startFairlead(t, nil)
+	addresses := c.openPort(t)
+	untilRejected := func(want bool) {
+		t.Helper()
 		for _, a := range addresses {
-			untilPinged(t, c.Client, a)
+			served(t, c.Far, a)
+			lab.Eventually(t, soon, func() error {
+				before := unreachables(t, c.Far)
+				err := ping(t, c.Far, a, 56)
+				if rejected := unreachables(t, c.Far) != before; err == nil && rejected != want {
+					err = fmt.Errorf("pings of %s are rejected: %t, want %t", a, rejected, want)
+				}
+				return err
+			})
 		}
-		for _, n := range c.Nodes {
-			rules, err := n.Exec(t.Context(), "nft", "list", "table", "inet", "ipvs")
-			must(t, err)
-			rejected = rejected || bytes.Count(rules, []byte("packets 0 ")) < len(addresses)
-		}
-		return rejected
 	}
-	if pingsRejected() {
-		t.Error("the client gets errors despite the dataplane")
-	}
+	untilRejected(true)
 	for i, n := range c.Nodes {
-		stopAll(t, f.speakers[i])
-		c.start(t, n.Name)
+		c.restartSpeaker(t, n.Name, "--dataplane")
 		f.speakers[i] = c.speaker(n.Name)
-		must(t, f.speakers[i].Ready(t.Context()))
 	}
-	if !pingsRejected() {
-		t.Error("the rules of this test reject nothing")
-	}
+	untilValue(t, c.Nodes, 2, "fairlead_dataplane_addresses")
+	untilRejected(false)
+}
+
+// unreachables returns the counters of the errors "destination unreachable" that a host has received.
+func unreachables(t *testing.T, h *lab.Host) string {
+	t.Helper()
+	out, err := h.Exec(t.Context(), "nstat", "--ignore", "--noupdate", "--json", "IcmpInDestUnreachs", "Icmp6InDestUnreachs")
+	must(t, err)
+	return string(out)
 }
 
 // A packet for a closed port of a BGP address does not travel between the router and the node until its

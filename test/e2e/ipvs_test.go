@@ -12,13 +12,18 @@ import (
 	"github.com/fairlead-lb/fairlead/test/lab"
 )
 
+func requireIPVS(t *testing.T) {
+	t.Helper()
+	if mode := lab.DefaultProxyMode(); mode != lab.IPVS {
+		t.Skipf("kube-proxy is in %s mode here; test/kernel runs this test in IPVS mode", mode)
+	}
+}
+
 // In IPVS mode kube-proxy adds the addresses of all Services to each node. With strictARP the node that
 // announces an address answers for it alone. Without, all nodes answer; the Speakers and the doctor
 // name the setting, which ends that.
 func TestStrictARP(t *testing.T) {
-	if mode := lab.DefaultProxyMode(); mode != lab.IPVS {
-		t.Skipf("kube-proxy is in %s mode here; make test-kernel runs this test in IPVS mode", mode)
-	}
+	requireIPVS(t)
 	f := newFailover(t)
 	a := f.addresses[0]
 	w, err := f.Observer.WatchNeighbour(a)

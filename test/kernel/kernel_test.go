@@ -20,12 +20,14 @@ import (
 
 var (
 	boot  = flag.Bool("boot", false, "boot guests; nothing runs without it")
-	tcpAO = flag.String("tcp-ao", "", "`directory` that hack/tcp-ao.sh has prepared; TestTCPAO does not run without it")
+	built = flag.String("built", "", "`directory` with the kernel of hack/kernel.sh, and BIRD 3 in root/")
 	focus = flag.String("focus", "", "run only the tests that match this `regexp`")
 )
 
 // limit is for one guest. With other work on the machine, a test takes several times as long.
 const limit = 40 * time.Minute
+
+const e2e = "../e2e"
 
 // guests are booted one after the other. Each has one lab, with the nodes in it.
 var guests = []struct {
@@ -48,10 +50,7 @@ var guests = []struct {
 
 func TestOtherKernel(t *testing.T) {
 	requireGuests(t)
-	env := environment(t)
-	dir, err := filepath.Abs("../e2e")
-	must(t, err)
-	binary := buildTests(t, dir)
+	binary := buildTests(t, e2e)
 	selected := regexp.MustCompile(*focus)
 	for _, g := range guests {
 		t.Run(g.name, func(t *testing.T) {
@@ -69,29 +68,47 @@ func TestOtherKernel(t *testing.T) {
 			if len(tests) == 0 {
 				t.Skip("no test is left")
 			}
-			err := run(t, lab.Guest{
-				Command: []string{binary, "-test.v", "-test.timeout", limit.String(), "-test.run", "^(" + strings.Join(tests, "|") + ")$"},
-				Dir:     dir,
-				Env:     append(env, lab.ProxyModeEnv+"="+g.proxy),
-				Output:  os.Stdout,
-			})
-			must(t, err)
+			runTests(t, binary, g.proxy, tests...)
 		})
 	}
 }
 
+// runTests runs tests of test/e2e in a guest.
+func runTests(t *testing.T, binary, proxy string, tests ...string) {
+	t.Helper()
+	dir, err := filepath.Abs(e2e)
+	must(t, err)
+	must(t, run(t, lab.Guest{
+		Command: []string{binary, "-test.v", "-test.timeout", limit.String(), "-test.run", "^(" + strings.Join(tests, "|") + ")$"},
+		Dir:     dir,
+		Env:     append(environment(t), lab.ProxyModeEnv+"="+proxy),
+		Output:  os.Stdout,
+	}))
+}
+
+// useBuiltKernel has guests boot the kernel of hack/kernel.sh.
+func useBuiltKernel(t *testing.T) {
+	t.Helper()
+	if *built == "" {
+		t.Skip("Debian's kernel lacks what it needs: run make test-built-kernel")
+	}
+	t.Setenv("PATH", *built+":"+os.Getenv("PATH"))
+}
+
+func TestDataplaneWithIPVS(t *testing.T) {
+	useBuiltKernel(t)
+	runTests(t, buildTests(t, e2e), lab.IPVS, "TestClosedPortsWithIPVS", "TestPingErrorsWithIPVS")
+}
+
 // Sessions with BIRD are established by TCP-AO, unless the keys differ.
 func TestTCPAO(t *testing.T) {
-	if *tcpAO == "" {
-		t.Skip("it needs a kernel with TCP-AO: run make test-tcp-ao")
-	}
-	t.Setenv("PATH", *tcpAO+":"+os.Getenv("PATH"))
+	useBuiltKernel(t)
 	programs, err := lab.Programs(t.Context())
 	must(t, err)
 	dir, err := filepath.Abs("testdata")
 	must(t, err)
 	must(t, run(t, lab.Guest{
-		Command: []string{"sh", "-c", `"$1" -test.run TestAOKey && sh tcp-ao.sh "$2/speaker" "$3/root"`, "sh", buildTests(t, "../../internal/bgp"), programs, *tcpAO},
+		Command: []string{"sh", "-c", `"$1" -test.run TestAOKey && sh tcp-ao.sh "$2/speaker" "$3/root"`, "sh", buildTests(t, "../../internal/bgp"), programs, *built},
 		Dir:     dir, Env: []string{"GODEBUG=asyncpreemptoff=1"}, Output: os.Stdout,
 	}))
 }
