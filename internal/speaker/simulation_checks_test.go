@@ -217,7 +217,8 @@ func (s *simulation) checkClients(a netip.Addr, owner string) {
 			return
 		}
 	}
-	if to.mac != macOf(owner) {
+	blocked := locked(&s.segment.mu, func() bool { return len(s.segment.faults) > 0 })
+	if to.mac != macOf(owner) && (!blocked || !s.scenario.looksFailed(owner)) {
 		s.fail("clients", a.String(), "%s owns it, and the router sends to %s", owner, to.mac)
 	}
 }

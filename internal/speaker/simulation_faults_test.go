@@ -21,6 +21,7 @@ type scenario struct {
 	backlog   int             // connections that may wait to be accepted
 	kinds     map[string]bool // of faults
 	events    []event         // by time
+	busy      []string        // nodes that are overloaded at some time
 	concerned map[string]bool // nodes that a fault concerns: only their addresses may move
 }
 
@@ -95,6 +96,16 @@ func (p *scenario) addFaults() {
 	if lan := []string{"mute", "deaf", "cut", "partition", "one way", "cable"}; p.kinds["gossip"] && slices.ContainsFunc(lan, func(kind string) bool { return p.kinds[kind] }) {
 		p.concernAll() // where two nodes announce an address, and no gossip passes, the one with the lower name keeps it
 	}
+	for _, name := range p.busy {
+		if p.looksFailed(name) {
+			p.concerned[name] = true
+		}
+	}
+}
+
+// looksFailed reports whether a node is overloaded while the gossip is blocked: docs/layer2.md, "Known limitations".
+func (p *scenario) looksFailed(name string) bool {
+	return p.kinds["gossip"] && slices.Contains(p.busy, name)
 }
 
 func (p *scenario) concernAll() {
@@ -168,6 +179,7 @@ var faults = map[string]fault{
 	},
 	"busy": func(p *scenario) (string, func(*simulation) func()) { // nothing moves
 		name, cost := p.names[p.chance.IntN(len(p.names))], p.span(2*time.Millisecond)
+		p.busy = append(p.busy, name)
 		return fmt.Sprint(name, ": ", cost, " for a packet"), func(s *simulation) func() {
 			s.setCost(name, cost)
 			return func() { s.setCost(name, p.cost) }

@@ -71,6 +71,9 @@ func (b *inbox[T]) Close() error {
 	return nil
 }
 
+// framesInBuffer is how many small frames a socket holds with the default of net.core.rmem_default.
+const framesInBuffer = 256
+
 // arpSocket is a packet socket for ARP. Sending does not wait for the processor, as layer2 holds a
 // lock meanwhile, which the bubble's clock would not pass.
 type arpSocket struct {
@@ -93,6 +96,7 @@ func (n arpNetwork) Listen(netif.Interface) (layer2.Socket, error) {
 	n.segment.mu.Lock()
 	defer n.segment.mu.Unlock()
 	h.frames = newInbox[frame](n.process)
+	h.frames.waiting = make(chan frame, framesInBuffer)
 	return &arpSocket{h.frames, n.segment, h}, nil
 }
 

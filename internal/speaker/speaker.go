@@ -221,8 +221,10 @@ func (s *Speaker) turn() plan.Plan {
 	s.updateMACs(view)
 
 	// 2. Decide.
-	now, unread, claims := time.Now(), s.Layer2.HasUnread(), s.Layer2.NodeClaims()
-	s.witness.recordClaims(claims, unread, s.macs.nodeOf)
+	now := time.Now()
+	s.witness.backlog.set(now, s.Layer2.HasUnread(), view.Deaf)
+	claims := s.Layer2.NodeClaims()
+	s.witness.recordClaims(claims, s.macs.nodeOf)
 	snapshot := s.snapshot(view)
 	snapshot.Ask, snapshot.Silent = true, s.witness.silent(now, view.Deaf, s.Layer2.LastReply)
 	if len(view.Alive) > 1 && len(reachedNodes(view)) == 1 {

@@ -23,8 +23,8 @@ const (
 	// maxUnanswered times, each askTimeout after the last, as frames may be lost.
 	askInterval   = time.Second
 	maxUnanswered = 6
-	// maxReadDelay is how long after a question unread frames delay a takeover. Without a limit, a flood of
-	// frames would prevent it.
+	// maxReadDelay is how long after a question unread frames delay a takeover, if the gossip works. Without a
+	// limit, a flood of frames would prevent it.
 	maxReadDelay = 500 * time.Millisecond
 	// askedOfOne is how many addresses one owner is asked for at a time. If it answers for one
 	// of them, it has not failed, and is asked for the others later.
@@ -38,6 +38,8 @@ const (
 	// has announced the address for less than that, no connections would be lost: it yields at
 	// once.
 	yieldAfter = time.Second
+	// rivalTimeout is how long such a node counts without a claim. It is asked three times meanwhile.
+	rivalTimeout = 3 * askInterval / 2
 	// informAfter is how long a node that the gossip reaches must announce an address of this one
 	// before it is sent the record. Usually it receives that when it has taken the address over.
 	informAfter = 250 * time.Millisecond
@@ -54,9 +56,36 @@ type witness struct {
 	rivals    map[netip.Addr]*rivalry
 	silenced  map[netip.Addr]time.Time // address whose owner stopped answering -> when it was first asked without an answer
 	isolated  bool                     // this node receives nothing, so missing answers mean nothing
-	unread    bool                     // frames wait to be read, so missing answers may be among them
+	backlog   backlog
 	elicited  time.Time                // when neighbours were last asked for a reply; zero if there was no need
 	expects   bool                     // one of them is known to exist
+}
+
+// backlog is what is known of frames that this node has received and not read. Missing answers may be among them,
+// or were dropped behind them.
+type backlog struct {
+	since time.Time // when frames were first found unread, and in each turn since; zero if there are none
+	long  time.Time // when that had last been so for askAgain
+	// noHeartbeats says that this node has no other evidence of a failure.
+	noHeartbeats bool
+}
+
+func (b *backlog) set(now time.Time, unread, noHeartbeats bool) {
+	b.noHeartbeats = noHeartbeats
+	switch {
+	case !unread:
+		b.since = time.Time{}
+	case b.since.IsZero():
+		b.since = now
+	case now.Sub(b.since) >= askAgain:
+		b.long = now
+	}
+}
+
+// delays reports whether an inquiry waits until the frames are read. It asks no more meanwhile, as the answers would
+// add to them.
+func (b *backlog) delays(q *inquiry, now time.Time) bool {
+	return !b.since.IsZero() && (b.noHeartbeats || now.Sub(q.waiting) < maxReadDelay)
 }
 
 // inquiry is the question whether another node answers for an address: its owner, or one that has
@@ -77,6 +106,7 @@ type inquiry struct {
 type rivalry struct {
 	node    string
 	since   time.Time
+	seen    time.Time // its last claim
 	asked   time.Time // or when it was sent this node's record
 	reached bool      // by the gossip, in both directions: the records decide
 	// yielded says that the other node keeps the address: its name is lower. Records decide as
@@ -88,10 +118,8 @@ func newWitness(node string) witness {
 	return witness{node: node, inquiries: map[netip.Addr]*inquiry{}, answered: map[string]time.Time{}, rivals: map[netip.Addr]*rivalry{}, silenced: map[netip.Addr]time.Time{}}
 }
 
-// recordClaims records the claims of other nodes, and whether frames were unread before these were known.
-// nodeOf has the nodes by MAC.
-func (w *witness) recordClaims(claims map[netip.Addr]layer2.NodeClaim, unread bool, nodeOf map[string]string) {
-	w.unread = unread
+// recordClaims records the claims of other nodes. nodeOf has the nodes by MAC.
+func (w *witness) recordClaims(claims map[netip.Addr]layer2.NodeClaim, nodeOf map[string]string) {
 	for addr, q := range w.inquiries {
 		c := claims[addr]
 		if node := nodeOf[c.MAC]; node != "" && node != w.node && c.Seen.After(q.since) && c.Seen.After(q.answered) {
@@ -123,10 +151,10 @@ func (w *witness) silent(now time.Time, noHeartbeats bool, lastReply func(interf
 
 // answers reports whether another node has the address, according to the answers so far.
 func (w *witness) answers(q *inquiry, now time.Time) bool {
-	if w.unread && now.Sub(q.waiting) < maxReadDelay {
+	if w.backlog.delays(q, now) {
 		return true
 	}
-	if q.answered.IsZero() && !w.answered[q.Owner].After(q.since) {
+	if q.answered.IsZero() && !w.answered[q.Owner].After(q.since) && !w.backlog.long.After(q.since) {
 		return now.Sub(q.since) < askTimeout
 	}
 	return q.unanswered < maxUnanswered || now.Sub(q.last) < askTimeout
@@ -178,7 +206,7 @@ func (w *witness) due(now time.Time) (out []plan.Question) {
 	})
 	of := map[string]int{}
 	for _, q := range waiting {
-		if now.Sub(q.last) < w.pause(q) || of[q.Owner] == askedOfOne {
+		if now.Sub(q.last) < w.pause(q) || of[q.Owner] == askedOfOne || q.unanswered > 0 && w.backlog.delays(q, now) {
 			continue
 		}
 		of[q.Owner]++
@@ -227,6 +255,10 @@ func (w *witness) wait(now time.Time) (wait time.Duration) {
 		}
 	}
 	for _, q := range w.inquiries {
+		if q.unanswered > 0 && w.backlog.delays(q, now) {
+			sooner(now.Add(askAgain))
+			continue
+		}
 		sooner(q.last.Add(w.pause(q)))
 		if q.answered.IsZero() && now.Before(q.since.Add(askTimeout)) {
 			sooner(q.since.Add(askTimeout))
@@ -261,6 +293,11 @@ type self struct {
 	ownerships treemap.Map[netip.Addr, speakerstatus.Ownership] // of the addresses that this node announces
 }
 
+func (s self) reaches(node string) bool {
+	_, found := slices.BinarySearch(s.reached, node)
+	return found
+}
+
 func (w *witness) updateRivals(now time.Time, rows []lb.L2Announcement, claims map[netip.Addr]layer2.NodeClaim, self self) {
 	if len(claims) == 0 && len(w.rivals) == 0 {
 		return
@@ -270,19 +307,23 @@ func (w *witness) updateRivals(now time.Time, rows []lb.L2Announcement, claims m
 		c, claimed := claims[row.Addr]
 		r := w.rivals[row.Addr]
 		node := self.nodeOf[c.MAC]
-		_, reached := slices.BinarySearch(self.reached, node)
+		reached := self.reaches(node)
+		outranked := r != nil && r.node < w.node && !r.reached && !self.reaches(r.node) && now.Sub(r.seen) < rivalTimeout
 		asked, silent := w.silenced[row.Addr]
 		switch {
-		case self.severed && r != nil && r.yielded: // until the gossip decides
+		case self.severed && r != nil && r.yielded, // until the gossip decides
+			outranked && r.yielded && !claimed, // layer2 forgets the claims of an address that it stops
+			outranked && !reached && node > w.node: // this third node yields to the rival, too
 			rivals[row.Addr] = r
 			continue
 		case !claimed || node == "" || node == w.node:
 			continue
 		case silent && !c.Seen.After(asked): // the owner has failed since
 			continue
-		case r == nil || r.node != node || r.reached != reached:
-			r = &rivalry{node: node, since: now, reached: reached}
+		case r == nil || r.reached != reached || r.node != node && (reached || max(r.node, node) > w.node):
+			r = &rivalry{since: now, reached: reached}
 		}
+		r.node, r.seen = node, c.Seen // of several nodes with lower names, any one is reason to yield
 		own, announced := self.ownerships.Get(row.Addr)
 		established := announced && now.Sub(own.Since) >= yieldAfter
 		still := now.Sub(r.since) >= yieldAfter && c.Seen.After(r.since) // it has answered since

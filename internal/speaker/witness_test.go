@@ -110,7 +110,7 @@ func TestWitness(t *testing.T) {
 				t.Errorf("asked for %d addresses", asked)
 			}
 			w.elicit(start, test.noHeartbeats, func() bool { return true })
-			w.recordClaims(test.claims, false, nodeOf)
+			w.recordClaims(test.claims, nodeOf)
 			got := w.silent(start.Add(test.at), test.noHeartbeats, func([]string) time.Time { return start.Add(test.received) })
 			if len(got) != test.silent || w.isolated != test.isolated {
 				t.Errorf("silent for %d addresses, isolated %v; want %d, %v", len(got), w.isolated, test.silent, test.isolated)
@@ -132,7 +132,7 @@ func TestReceivesNothingLater(t *testing.T) {
 			last = now
 			claims[vip] = layer2.NodeClaim{MAC: macOf("n2"), Seen: now}
 		}
-		w.recordClaims(claims, false, nodeOf)
+		w.recordClaims(claims, nodeOf)
 		silent := w.silent(now, true, func([]string) time.Time { return last })
 		w.setQuestions(now, question)
 		w.due(now)
@@ -167,25 +167,80 @@ func TestOwnClaimIsNoAnswer(t *testing.T) {
 	w, now := newWitness("n1"), time.Now()
 	w.setQuestions(now, []plan.Question{{Addr: vip, Owner: "n2", Interfaces: []string{"eth0"}}})
 	w.due(now)
-	w.recordClaims(map[netip.Addr]layer2.NodeClaim{vip: {MAC: macOf("n1"), Seen: now.Add(time.Millisecond)}}, false, map[string]string{macOf("n1"): "n1"})
+	w.recordClaims(map[netip.Addr]layer2.NodeClaim{vip: {MAC: macOf("n1"), Seen: now.Add(time.Millisecond)}}, map[string]string{macOf("n1"): "n1"})
 	if silent := w.silent(now.Add(askTimeout), false, nil); !silent[vip] {
 		t.Error("the owner counts as answering")
 	}
 }
 
-// The answer may be among the frames that a busy node has not read. A flood of frames only delays a takeover.
+// The answer may be among the frames that a busy node has not read. A flood of frames only delays a takeover,
+// unless the node receives no heartbeats either.
 func TestUnreadFrames(t *testing.T) {
 	for _, tt := range []struct {
-		unread bool
-		after  time.Duration
-		silent bool
-	}{{false, askTimeout, true}, {true, askTimeout, false}, {true, maxReadDelay - time.Millisecond, false}, {true, maxReadDelay, true}} {
+		unread, noHeartbeats bool
+		after                time.Duration
+		silent               bool
+	}{
+		{after: askTimeout, silent: true},
+		{unread: true, after: maxReadDelay - time.Millisecond},
+		{unread: true, after: maxReadDelay, silent: true},
+		{unread: true, noHeartbeats: true, after: time.Minute},
+	} {
 		w, now := newWitness("n1"), time.Now()
 		w.setQuestions(now, []plan.Question{{Addr: vip, Owner: "n2"}})
 		w.due(now)
-		w.recordClaims(nil, tt.unread, nil)
-		if got := w.silent(now.Add(tt.after), false, nil)[vip]; got != tt.silent {
-			t.Errorf("unread frames %t, %v after the question: the owner is silent: %t", tt.unread, tt.after, got)
+		now = now.Add(tt.after)
+		w.backlog.set(now, tt.unread, tt.noHeartbeats)
+		if got, asks := w.silent(now, false, nil)[vip], len(w.due(now)) > 0; got != tt.silent || asks != tt.silent {
+			t.Errorf("%+v: the owner is silent: %t, and is asked again: %t", tt, got, asks)
+		}
+	}
+}
+
+// Answers may have been dropped during a backlog, so the owner is asked as often as one that has answered before.
+func TestQuestionsAfterBacklog(t *testing.T) {
+	w, now := newWitness("n1"), time.Now()
+	w.setQuestions(now, []plan.Question{{Addr: vip, Owner: "n2"}})
+	asked := len(w.due(now))
+	w.backlog.set(now, true, false)
+	now = now.Add(time.Second)
+	w.backlog.set(now, true, false)
+	w.backlog.set(now, false, false)
+	for ; !w.silent(now, false, nil)[vip]; now = now.Add(w.wait(now)) {
+		asked += len(w.due(now))
+	}
+	if asked != maxUnanswered {
+		t.Errorf("the owner was asked %d times, want %d", asked, maxUnanswered)
+	}
+}
+
+// A node that has left an address to another one does not announce it again in between: not when layer2 has forgotten
+// the claim, and not when a third node claims it.
+func TestYieldingLasts(t *testing.T) {
+	nodeOf := map[string]string{macOf("n1"): "n1", macOf("n2"): "n2", macOf("n4"): "n4"}
+	type step struct {
+		after             time.Duration
+		claimant, reached string
+		announces         bool
+	}
+	for name, steps := range map[string][]step{
+		"no claim":          {{after: rivalTimeout / 2}, {after: rivalTimeout / 2, announces: true}},
+		"another lower one": {{after: time.Second, claimant: "n2"}, {after: time.Second, claimant: "n1"}},
+		"a higher one":      {{after: rivalTimeout / 2, claimant: "n4"}, {after: rivalTimeout / 2, claimant: "n4", announces: true}},
+		"gossip returns":    {{after: time.Millisecond, reached: "n1", announces: true}},
+	} {
+		w, now := newWitness("n3"), time.Now()
+		owned := self{}.ownerships.With(vip, speakerstatus.Ownership{Since: now})
+		for i, s := range append([]step{{claimant: "n1"}}, steps...) {
+			now = now.Add(s.after)
+			claims := map[netip.Addr]layer2.NodeClaim{}
+			if s.claimant != "" {
+				claims[vip] = layer2.NodeClaim{MAC: macOf(s.claimant), Seen: now}
+			}
+			rows := w.withoutYielded(now, []lb.L2Announcement{{Addr: vip}}, claims, self{nodeOf: nodeOf, reached: strings.Fields(s.reached), ownerships: owned})
+			if got := len(rows) > 0; got != s.announces {
+				t.Errorf("%s, step %d: it announces the address: %t", name, i, got)
+			}
 		}
 	}
 }
@@ -198,7 +253,7 @@ func TestClaimsOfFailedOwner(t *testing.T) {
 	questions := []plan.Question{{Addr: vip, Owner: "n1"}}
 	w.setQuestions(now, questions)
 	now = now.Add(2 * time.Millisecond)
-	for w.recordClaims(claims, false, nodeOf); !w.silent(now, false, nil)[vip]; w.recordClaims(claims, false, nodeOf) {
+	for w.recordClaims(claims, nodeOf); !w.silent(now, false, nil)[vip]; w.recordClaims(claims, nodeOf) {
 		w.due(now)
 		now = now.Add(max(w.wait(now), time.Millisecond))
 	}
@@ -220,7 +275,7 @@ func TestOwnerReleasedOneAddress(t *testing.T) {
 	claims := map[netip.Addr]layer2.NodeClaim{}
 	silentAfter := 0
 	for range 100 {
-		w.recordClaims(claims, false, map[string]string{macOf("n2"): "n2"})
+		w.recordClaims(claims, map[string]string{macOf("n2"): "n2"})
 		if silent := w.silent(now, false, nil); silent[vip.Next()] {
 			break
 		} else if silent[vip] {
@@ -260,7 +315,7 @@ func TestYield(t *testing.T) {
 		"both have just taken over":      {{false, seen("n1"), nil, 0, 1}, {false, seen("n1"), nil, time.Second, 1}},
 		"the higher name just took over": {{false, seen("n3"), nil, 0, 2}, {false, seen("n3"), nil, time.Minute, 2}},
 		"the gossip reaches it":          {{false, seen("n1"), []string{"n1"}, 0, 2}, {false, seen("n1"), []string{"n1"}, time.Minute, 2}},
-		"lower name, out of reach":       {{false, seen("n1"), nil, 0, 2}, {false, seen("n1"), nil, yieldAfter, 1}, {false, nil, nil, time.Second, 2}},
+		"lower name, out of reach":       {{false, seen("n1"), nil, 0, 2}, {false, seen("n1"), nil, yieldAfter, 1}, {false, nil, nil, rivalTimeout, 2}},
 		"higher name, out of reach":      {{false, seen("n3"), nil, 0, 2}, {false, seen("n3"), nil, time.Minute, 2}},
 		"the gossip reaches it again":    {{false, seen("n1"), nil, 0, 2}, {false, seen("n1"), nil, yieldAfter, 1}, {false, seen("n1"), []string{"n1"}, time.Second, 2}},
 		"severed":                        {{true, nil, nil, 0, 2}, {true, seen("n3"), nil, 0, 1}, {true, nil, nil, time.Minute, 1}, {false, nil, nil, 0, 2}, {true, nil, nil, 0, 2}},
