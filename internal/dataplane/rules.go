@@ -47,22 +47,17 @@ import (
 // Package ping answers echo requests; the kernel would report an error for each, and so would kube-proxy in
 // IPVS mode, where they arrive in the hook input.
 func (t *Table) create() error {
-	conn, err := nftables.New(nftables.AsLasting(), nftables.WithSockOptions(createOwned))
+	conn, table, err := ownTable(tableName)
 	if err != nil {
 		return err
 	}
 	t.conn, t.sets, t.addrs = conn, map[lb.Family]sets{}, Addresses{}
-	table := &nftables.Table{Name: tableName, Family: nftables.TableFamilyINet}
 	unserved := conn.AddChain(&nftables.Chain{Table: table, Name: "unserved"})
-	base := func(name string, hook *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
-		return conn.AddChain(&nftables.Chain{Table: table, Name: name, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: &priority, Policy: new(nftables.ChainPolicyAccept)})
-	}
-	forward := base("forward", nftables.ChainHookForward, 10) // after kube-proxy's rules
-	input := base("input", nftables.ChainHookInput, -10)      // before them
+	forward := baseChain(conn, table, "forward", nftables.ChainHookForward, 10) // after kube-proxy's rules
+	input := baseChain(conn, table, "input", nftables.ChainHookInput, -10)      // before them
 	add := func(c *nftables.Chain, parts ...[]expr.Any) {
 		conn.AddRule(&nftables.Rule{Table: table, Chain: c, Exprs: slices.Concat(parts...)})
 	}
-	drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
 	add(unserved, invalid, drop)
 	add(unserved, protocol(unix.IPPROTO_ICMP), drop)
 	add(unserved, protocol(unix.IPPROTO_ICMPV6), drop)
@@ -91,11 +86,22 @@ func addSets(conn *nftables.Conn, table *nftables.Table, f lb.Family) (s sets, e
 	return s, errors.Join(conn.AddSet(s.announced, nil), conn.AddSet(s.recent, nil))
 }
 
+// baseChain adds a chain that accepts what its rules do not drop.
+func baseChain(conn *nftables.Conn, table *nftables.Table, name string, hook *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
+	return conn.AddChain(&nftables.Chain{Table: table, Name: name, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: &priority, Policy: new(nftables.ChainPolicyAccept)})
+}
+
+// ownTable creates an empty table, which ends with the connection.
+func ownTable(name string) (*nftables.Conn, *nftables.Table, error) {
+	conn, err := nftables.New(nftables.AsLasting(), nftables.WithSockOptions(func(c *netlink.Conn) error { return createOwned(c, name) }))
+	return conn, &nftables.Table{Name: name, Family: nftables.TableFamilyINet}, err
+}
+
 // createOwned creates an empty table that the connection owns. Package nftables cannot set the flag.
-func createOwned(conn *netlink.Conn) error {
+func createOwned(conn *netlink.Conn, name string) error {
 	const owner = 2 // NFT_TABLE_F_OWNER, since Linux 5.12
 	attributes, err := netlink.MarshalAttributes([]netlink.Attribute{
-		{Type: unix.NFTA_TABLE_NAME, Data: []byte(tableName + "\x00")},
+		{Type: unix.NFTA_TABLE_NAME, Data: []byte(name + "\x00")},
 		{Type: unix.NFTA_TABLE_FLAGS, Data: binary.BigEndian.AppendUint32(nil, owner)},
 	})
 	if err != nil {
@@ -123,6 +129,8 @@ func createOwned(conn *netlink.Conn) error {
 	}
 	return err
 }
+
+var drop = []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
 
 // invalid matches packets that connection tracking finds invalid.
 var invalid = []expr.Any{
@@ -152,6 +160,11 @@ func echoRequest(f lb.Family) []expr.Any {
 
 // to matches packets for addresses in the set.
 func to(f lb.Family, s *nftables.Set) []expr.Any {
+	return append(destination(f), &expr.Lookup{SourceRegister: 1, SetName: s.Name, SetID: s.ID})
+}
+
+// destination matches packets of a family, and loads their destination address into register 1.
+func destination(f lb.Family) []expr.Any {
 	family, offset, length := byte(unix.NFPROTO_IPV4), uint32(16), uint32(4)
 	if f == lb.IPv6 {
 		family, offset, length = unix.NFPROTO_IPV6, 24, 16
@@ -160,6 +173,5 @@ func to(f lb.Family, s *nftables.Set) []expr.Any {
 		&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{family}},
 		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: length},
-		&expr.Lookup{SourceRegister: 1, SetName: s.Name, SetID: s.ID},
 	}
 }

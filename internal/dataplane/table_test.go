@@ -109,3 +109,20 @@ func TestOwner(t *testing.T) {
 		t.Errorf("after the first one is gone: %v", err)
 	}
 }
+
+func TestPause(t *testing.T) {
+	linuxtest.OwnNetwork(t)
+	resume, err := Pause([]netip.Addr{netip.MustParseAddr("192.0.2.5"), netip.MustParseAddr("2001:db8::5")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := ruleset(t)
+	for _, want := range []string{`iif != "lo" ip daddr 192.0.2.5 tcp flags`, `iif != "lo" ip6 daddr 2001:db8::5 tcp flags`} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is missing in\n%s", want, got)
+		}
+	}
+	if resume(); ruleset(t) != "" {
+		t.Errorf("there is something left:\n%s", ruleset(t))
+	}
+}
