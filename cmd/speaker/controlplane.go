@@ -128,23 +128,53 @@ func (p *controlPlane) run(ctx context.Context) error {
 	cfg.Static.Follow = func(ctx context.Context, replace func([]client.Object)) {
 		p.follow(ctx, replace, deps.Gossip.Alive, restart)
 	}
-	api := controlplane.NewAPIServer(netip.AddrPortFrom(p.self, uint16(p.config.Port)), p.config.HealthCheckToken, p.log) //nolint:gosec // Read has checked it
+	drainer := &controlplane.Drainer{Log: p.log, Held: func() []netip.Addr {
+		return slices.DeleteFunc(p.addresses(), func(a netip.Addr) bool { return !isLocal(a) })
+	}}
+	api := controlplane.NewAPIServer(controlplane.Checks{
+		Own: p.apiServer(p.self), Token: p.config.HealthCheckToken, Drain: drainer.Drain,
+		Others: func() []netip.AddrPort { return p.otherAPIServers(deps.Gossip.Alive()) },
+	}, p.log)
 	api.Check(ctx)
 	deps.Proxy = api
 	s := speaker.New(cfg, deps)
 	p.running.Store(s)
 	serving.Go(func() { p.serve(ctx) })
-	for _, text := range p.config.Addresses {
-		a, _ := config.Address(text) // Read has checked it
+	for _, a := range p.addresses() {
 		serving.Go(func() { p.serveTake(ctx, a, api) })
 	}
-	if err := s.Start(ctx); err != nil {
+	drained, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
+	defer context.AfterFunc(ctx, func() { drainer.Drain(); stop() })()
+	if err := s.Start(drained); err != nil {
 		return err
 	}
 	if errors.Is(context.Cause(ctx), program.ErrRestart) {
 		return program.ErrRestart
 	}
 	return nil
+}
+
+func (p *controlPlane) addresses() (out []netip.Addr) {
+	for _, text := range p.config.Addresses {
+		a, _ := config.Address(text) // Read has checked it
+		out = append(out, a)
+	}
+	return out
+}
+
+func (p *controlPlane) apiServer(node netip.Addr) netip.AddrPort {
+	return netip.AddrPortFrom(node, uint16(p.config.Port)) //nolint:gosec // Read has checked it
+}
+
+// otherAPIServers returns the API servers of these nodes, whose names are their addresses, without this one's.
+func (p *controlPlane) otherAPIServers(nodes []string) (out []netip.AddrPort) {
+	for _, name := range nodes {
+		if a, err := netip.ParseAddr(name); err == nil && a != p.self {
+			out = append(out, p.apiServer(a))
+		}
+	}
+	return out
 }
 
 // serveTake takes an address over whenever a user orders that, until ctx ends.

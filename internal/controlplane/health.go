@@ -25,33 +25,45 @@ const (
 	// withoutEtcd leaves etcd out of a check. While etcd elects a leader all API servers fail, each for another
 	// time, and the address would move for nothing.
 	withoutEtcd = "?exclude=etcd&exclude=etcd-readiness"
-	// maxEtcdFailures is how many checks with etcd in a row may fail, one in each checkTimeout. An election
-	// takes up to two seconds, and may have to be repeated.
-	maxEtcdFailures = 4
+	// withEtcd includes etcd-readiness alone. With both checks of etcd a request may wait for two time-outs.
+	withEtcd = "?exclude=etcd"
+	// etcdTimeout is how long a check with etcd may take, and otherTimeout one of another node's API server.
+	etcdTimeout, otherTimeout = 5 * time.Second, 500 * time.Millisecond
+	// etcdTolerance is how long they may fail while another API server passes them. An API server asks etcd once a
+	// second and repeats the last result meanwhile, so the results of two differ for that long and one checkInterval.
+	// It is a little less than these five intervals, whose ends vary.
+	etcdTolerance = 1200 * time.Millisecond
 	// maxRefused is after how many refused checks that is logged: an API server that starts refuses some.
 	maxRefused = 40
 )
 
+// Checks says which API servers are checked.
+type Checks struct {
+	Own    netip.AddrPort
+	Token  string                  // for Own; without one the checks are anonymous
+	Others func() []netip.AddrPort // of the other nodes whose speakers are alive
+	// Drain is called before an API server that still serves counts as failing.
+	Drain func()
+}
+
 // APIServer checks the node's API server. A speaker uses it in place of the node's kube-proxy.
 type APIServer struct {
-	url     string
-	token   string
+	checks  Checks
 	log     logr.Logger
 	refused int // how many checks in a row were not authorized
 	client  http.Client
+	timeout time.Duration
 	ready   atomic.Bool
 	noEtcd  atomic.Bool
 	unready int // how many responses in a row said that it is not ready
 	changed notify.Signal
 }
 
-// NewAPIServer returns the APIServer at an endpoint of this node. It is failing until a check has found that it
-// is not. Without a token the checks are anonymous.
-func NewAPIServer(at netip.AddrPort, token string, log logr.Logger) *APIServer {
-	// Each check is a connection of its own, as those of new clients are. The certificate does not
-	// matter: it is this node's own address.
-	return &APIServer{url: "https://" + at.String() + "/readyz", token: token, log: log, changed: notify.New(), client: http.Client{
-		Timeout:   checkTimeout,
+// NewAPIServer returns the APIServer of this node. It is failing until a check has found that it is not.
+func NewAPIServer(checks Checks, log logr.Logger) *APIServer {
+	// Each check is a connection of its own, as those of new clients are. The certificate does not matter: the
+	// token is sent to this node's own address only.
+	return &APIServer{checks: checks, log: log, changed: notify.New(), timeout: checkTimeout, client: http.Client{
 		Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}, //nolint:gosec // see above
 	}}
 }
@@ -67,27 +79,61 @@ func (s *APIServer) Health() string { return "" }
 
 // Run checks the API server until ctx ends.
 func (s *APIServer) Run(ctx context.Context) {
-	var checks sync.WaitGroup
-	checks.Go(func() { repeat(ctx, checkInterval, func() { s.checkWithoutEtcd(ctx) }) })
-	checks.Go(func() { s.watchEtcd(ctx) })
-	checks.Wait()
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { repeat(ctx, checkInterval, func() { s.checkWithoutEtcd(ctx) }) })
+	// A check that waits for etcd does not delay the next one.
+	results := make(chan int, 1)
+	running.Go(func() { s.watchEtcd(ctx, results) })
+	repeat(ctx, checkInterval, func() {
+		running.Go(func() {
+			select {
+			case results <- s.ownStatus(ctx, withEtcd, etcdTimeout):
+			default: // watchEtcd waits for other nodes
+			}
+		})
+	})
 }
 
-// watchEtcd finds out whether an API server that is otherwise ready cannot use etcd, until ctx ends.
-func (s *APIServer) watchEtcd(ctx context.Context) {
-	failures := 0
-	repeat(ctx, checkTimeout, func() {
-		status := s.status(ctx, "")
-		if !isHealthy(status) && s.ready.Load() {
-			failures++
-		} else {
-			failures = 0
+// watchEtcd finds out from the results of the checks with etcd whether this API server cannot use it while another
+// one can, until ctx ends.
+func (s *APIServer) watchEtcd(ctx context.Context, results <-chan int) {
+	var since time.Time // zero unless that is so
+	for {
+		var status int
+		select {
+		case status = <-results:
+		case <-ctx.Done():
+			return
 		}
-		lost := !isHealthy(status) && (s.noEtcd.Load() || failures > maxEtcdFailures)
+		switch {
+		case isHealthy(status) || s.Failing() || !s.anotherHasEtcd(ctx):
+			since = time.Time{}
+		case since.IsZero():
+			since = time.Now()
+		}
+		lost := !isHealthy(status) && (s.noEtcd.Load() || !since.IsZero() && time.Since(since) >= etcdTolerance)
 		if s.noEtcd.Swap(lost) != lost {
 			s.changed.Poke()
 		}
-	})
+	}
+}
+
+// anotherHasEtcd reports whether the API server of another node passes the check with etcd, or does not say.
+func (s *APIServer) anotherHasEtcd(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, otherTimeout)
+	defer cancel()
+	others := s.checks.Others()
+	results := make(chan int, len(others))
+	for _, at := range others {
+		go func() { results <- s.status(ctx, at, withEtcd, "") }()
+	}
+	for range others {
+		if isHealthy(<-results) {
+			return true
+		}
+	}
+	return false
 }
 
 func repeat(ctx context.Context, interval time.Duration, f func()) {
@@ -107,11 +153,11 @@ func repeat(ctx context.Context, interval time.Duration, f func()) {
 // and the address would move as soon as that is corrected. It must not run concurrently with Run.
 func (s *APIServer) Check(ctx context.Context) {
 	s.checkWithoutEtcd(ctx)
-	s.noEtcd.Store(s.ready.Load() && !isHealthy(s.status(ctx, "")))
+	s.noEtcd.Store(s.ready.Load() && !isHealthy(s.ownStatus(ctx, withEtcd, s.timeout)))
 }
 
 func (s *APIServer) checkWithoutEtcd(ctx context.Context) {
-	status := s.status(ctx, withoutEtcd)
+	status := s.ownStatus(ctx, withoutEtcd, s.timeout)
 	if s.refused++; !isRefusal(status) {
 		s.refused = 0
 	}
@@ -120,6 +166,9 @@ func (s *APIServer) checkWithoutEtcd(ctx context.Context) {
 	}
 	var ready bool
 	ready, s.unready = after(status, s.unready, s.ready.Load())
+	if !ready && status != 0 && !s.Failing() {
+		s.checks.Drain()
+	}
 	if s.ready.Swap(ready) != ready {
 		s.changed.Poke()
 	}
@@ -145,14 +194,20 @@ func isRefusal(status int) bool {
 	return status == http.StatusUnauthorized || status == http.StatusForbidden
 }
 
-// status returns the HTTP status of the response, or 0.
-func (s *APIServer) status(ctx context.Context, query string) int {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+query, nil)
+func (s *APIServer) ownStatus(ctx context.Context, query string, timeout time.Duration) int {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return s.status(ctx, s.checks.Own, query, s.checks.Token)
+}
+
+// status returns the HTTP status of /readyz, or 0 without a response.
+func (s *APIServer) status(ctx context.Context, at netip.AddrPort, query, token string) int {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+at.String()+"/readyz"+query, nil)
 	if err != nil {
 		return 0
 	}
-	if s.token != "" {
-		req.Header.Set("Authorization", "Bearer "+s.token)
+	if token != "" {
+		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	resp, err := s.client.Do(req)
 	if err != nil {

@@ -46,7 +46,7 @@ func TestAPIServer(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	s := NewAPIServer(netip.MustParseAddrPort(server.Listener.Addr().String()), "", logr.Discard())
+	s := NewAPIServer(Checks{Own: netip.MustParseAddrPort(server.Listener.Addr().String())}, logr.Discard())
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	ended := make(chan struct{})
 	go func() { s.Run(ctx); close(ended) }()
@@ -77,8 +77,8 @@ func TestHealthCheckToken(t *testing.T) {
 	defer server.Close()
 	for token, wantLines := range map[string]int{"": 1, "right": 0} {
 		lines := 0
-		s := NewAPIServer(netip.MustParseAddrPort(server.Listener.Addr().String()), token, funcr.New(func(_, _ string) { lines++ }, funcr.Options{}))
-		s.client.Timeout = 0 // a slow check would start the count again
+		s := NewAPIServer(Checks{Own: netip.MustParseAddrPort(server.Listener.Addr().String()), Token: token}, funcr.New(func(_, _ string) { lines++ }, funcr.Options{}))
+		s.timeout = time.Minute // a slow check would start the count again
 		for range maxRefused + 2 {
 			s.Check(t.Context())
 		}
@@ -88,46 +88,96 @@ func TestHealthCheckToken(t *testing.T) {
 	}
 }
 
-// etcdOutage is an API server whose checks of etcd hang until a time.
-type etcdOutage struct{ until time.Time }
+var own, other, dead = netip.MustParseAddrPort("192.0.2.1:6443"), netip.MustParseAddrPort("192.0.2.2:6443"), netip.MustParseAddrPort("192.0.2.3:6443")
 
-func (o etcdOutage) RoundTrip(r *http.Request) (*http.Response, error) {
-	if !r.URL.Query().Has("exclude") && time.Now().Before(o.until) {
+// servers responds to checks by a function of the API server, and of whether the check includes etcd; 0 is no response.
+type servers func(at netip.AddrPort, etcd bool) int
+
+func (f servers) RoundTrip(r *http.Request) (*http.Response, error) {
+	at, status := netip.MustParseAddrPort(r.URL.Host), 0
+	if at != own && r.Header.Get("Authorization") != "" {
+		panic("another node gets the token")
+	}
+	if at != dead {
+		status = f(at, "?"+r.URL.RawQuery == withEtcd)
+	}
+	if status == 0 {
 		<-r.Context().Done()
 		return nil, r.Context().Err()
 	}
-	return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+	return &http.Response{StatusCode: status, Body: http.NoBody}, nil
 }
 
-func TestStartWithoutEtcd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := NewAPIServer(netip.MustParseAddrPort("192.0.2.1:6443"), "", logr.Discard())
-		s.client.Transport = etcdOutage{time.Now().Add(time.Hour)}
-		s.Check(t.Context())
-		go s.Run(t.Context())
-		for second := range 10 {
-			if !s.Failing() {
-				t.Errorf("it counts as healthy after %d s", second)
-			}
-			time.Sleep(time.Second)
+// watch runs checks for twenty seconds. It returns when the API server began to count as failing, or -1, and whether
+// it does at the end.
+func watch(t *testing.T, f servers, drain func()) (after time.Duration, still bool) {
+	s := NewAPIServer(Checks{Own: own, Token: "secret", Others: func() []netip.AddrPort { return []netip.AddrPort{dead, other} }, Drain: drain}, logr.Discard())
+	s.client.Transport = f
+	began := time.Now()
+	s.Check(t.Context())
+	go s.Run(t.Context())
+	for after = -1; time.Since(began) < 20*time.Second; time.Sleep(10 * time.Millisecond) {
+		if after < 0 && s.Failing() {
+			after = time.Since(began)
 		}
-	})
+	}
+	return after, s.Failing()
 }
 
-// An election of etcd moves no address. A longer outage does, until it ends.
+// outage is the time in which an API server fails its check of etcd.
+type outage struct{ from, to time.Duration }
+
 func TestOutageOfEtcd(t *testing.T) {
-	for outage, want := range map[time.Duration]bool{3500 * time.Millisecond: false, 6 * time.Second: true} {
+	const ms = time.Millisecond
+	for _, tc := range []struct {
+		name       string
+		own, other outage
+		status     int           // of the other one in its outage
+		want       time.Duration // by when it fails; 0 is never
+	}{
+		{name: "at the start", own: outage{0, 9000 * ms}, want: 10 * ms},
+		{name: "this one alone", own: outage{100 * ms, 9000 * ms}, want: 1600 * ms},
+		{name: "this one, for a moment", own: outage{100 * ms, 1100 * ms}},
+		{name: "all, the other one later and shorter", own: outage{100 * ms, 9000 * ms}, other: outage{1100 * ms, 8100 * ms}, status: 500},
+		{name: "all, the other one waits for etcd", own: outage{100 * ms, 9000 * ms}, other: outage{100 * ms, 9000 * ms}},
+		{name: "all, and this one for longer", own: outage{100 * ms, 9000 * ms}, other: outage{100 * ms, 4100 * ms}, status: 500, want: 5600 * ms},
+		{name: "the other one does not say", own: outage{100 * ms, 9000 * ms}, other: outage{0, time.Hour}, status: 401, want: 1600 * ms},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				began := time.Now()
+				after, still := watch(t, func(at netip.AddrPort, etcd bool) int {
+					o, status := tc.own, http.StatusInternalServerError
+					if at == other {
+						o, status = tc.other, tc.status
+					}
+					if now := time.Since(began); etcd && o.from <= now && now < o.to {
+						return status
+					}
+					return http.StatusOK
+				}, nil)
+				if still || (after < 0) != (tc.want == 0) || after > tc.want {
+					t.Errorf("it fails after %v, want %v; at the end: %t", after, tc.want, still)
+				}
+			})
+		})
+	}
+}
+
+// An API server that shuts down is drained once, before other nodes are preferred. One that hangs is not.
+func TestDrainBeforeFailing(t *testing.T) {
+	for status, want := range map[int]int32{http.StatusInternalServerError: 1, 0: 0} {
 		synctest.Test(t, func(t *testing.T) {
-			s := NewAPIServer(netip.MustParseAddrPort("192.0.2.1:6443"), "", logr.Discard())
-			s.client.Transport = etcdOutage{time.Now().Add(outage)}
-			go s.Run(t.Context())
-			failed := false
-			for range 100 {
-				time.Sleep(100 * time.Millisecond)
-				failed = failed || s.Failing()
-			}
-			if failed != want || s.Failing() {
-				t.Errorf("outage of %v: it failed: %t, and fails afterwards: %t", outage, failed, s.Failing())
+			var drains atomic.Int32
+			began := time.Now()
+			after, still := watch(t, func(at netip.AddrPort, _ bool) int {
+				if at == own && time.Since(began) > 0 {
+					return status
+				}
+				return http.StatusOK
+			}, func() { drains.Add(1); time.Sleep(drainTime) })
+			if drains.Load() != want || !still || after < 2*checkInterval+drainTime || after > 1500*time.Millisecond {
+				t.Errorf("status %d: %d drains; it fails after %v, at the end: %t", status, drains.Load(), after, still)
 			}
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -132,6 +133,9 @@ func (c *apiAddress) connecting(t *testing.T) *lab.Probe {
 	return c.probe(t, calmly)
 }
 
+// retrying waits for a connection whose SYN must be repeated.
+var retrying = lab.ProbeOptions{Interval: calmly.Interval, Patience: 5 * time.Second}
+
 // oneByOne has one connection open at a time, so that a move cuts at most one.
 var oneByOne = lab.ProbeOptions{Interval: calmly.Interval, Patience: calmly.Patience, OneByOne: true}
 
@@ -200,32 +204,71 @@ func (c *apiAddress) startServers(t *testing.T, nodes ...string) {
 	must(t, g.Wait())
 }
 
-// The API server with the address cannot reach etcd: it is replaced, but not in the time that an election
-// takes.
+// The API server with the address cannot reach etcd: it is replaced within two seconds after its health check says so.
 func TestAPIAddressWithoutEtcd(t *testing.T) {
 	c := newAPIAddress(t)
 	w, err := c.Observer.WatchNeighbour(lab.APIAddress)
 	must(t, err)
 	defer w.Stop()
 	owner := onlyOwner(t, w, soon)
-	nft := func(command string) {
-		_, err := c.Node(owner).Exec(context.Background(), "nft", command)
-		must(t, err)
-	}
 	began := time.Now()
+	c.blockEtcd(t, owner)
+	c.untilReadyz(t, owner, http.StatusInternalServerError)
+	failed := time.Now()
+	onlyOwner(t, w, soon, owner)
+	took := w.Changes()[1].At.Sub(failed)
+	t.Logf("/readyz failed after %v, and the address moved %v later", failed.Sub(began), took)
+	if took > 2*time.Second {
+		t.Error("want at most 2 s")
+	}
+}
+
+// No API server can reach etcd, as during a long election: the address stays.
+func TestAPIAddressAllWithoutEtcd(t *testing.T) {
+	c := newAPIAddress(t)
+	w, err := c.Observer.WatchNeighbour(lab.APIAddress)
+	must(t, err)
+	defer w.Stop()
+	owner := onlyOwner(t, w, soon)
+	c.blockEtcd(t, nodeNames(c.corner)...)
+	for _, n := range c.Nodes {
+		c.untilReadyz(t, n.Name, http.StatusInternalServerError)
+	}
+	time.Sleep(5 * time.Second) // in which nothing must happen
+	if changes := w.Changes(); len(changes) != 1 {
+		t.Errorf("%s had the address, and then:\n%v", owner, w)
+	}
+}
+
+// blockEtcd drops what the API servers of these nodes send to etcd, until the test ends.
+func (c *apiAddress) blockEtcd(t *testing.T, nodes ...string) {
+	t.Helper()
+	nft := func(command string) {
+		for _, n := range nodes {
+			_, err := c.Node(n).Exec(context.Background(), "nft", command)
+			must(t, err)
+		}
+	}
 	nft("table ip etcd { chain out { type filter hook output priority 0; tcp dport 2379 drop; }; }")
 	t.Cleanup(func() {
 		nft("delete table ip etcd")
-		lab.Eventually(t, 2*soon, func() error {
-			_, err := c.Client.Exec(context.Background(), "curl", "-fsSk", "--noproxy", "*", fmt.Sprintf("https://%s:%d/readyz", c.Node(owner).IPv4, controlplane.DefaultPort))
-			return err
-		})
+		for _, n := range nodes {
+			c.untilReadyz(t, n, http.StatusOK)
+		}
 	})
-	next := onlyOwner(t, w, 2*soon, owner)
-	t.Logf("%s took over after %v", next, time.Since(began))
-	if time.Since(began) < 3*time.Second {
-		t.Error("an election of etcd would move the address")
-	}
+}
+
+// untilReadyz waits for a status of the health check of a node's API server, with etcd-readiness as its only check of etcd.
+func (c *apiAddress) untilReadyz(t *testing.T, node string, status int) {
+	t.Helper()
+	url := fmt.Sprintf("https://%s:%d/readyz?exclude=etcd", c.Node(node).IPv4, controlplane.DefaultPort)
+	lab.Eventually(t, 3*soon, func() error {
+		out, err := c.Client.Exec(context.Background(), "curl", "-sk", "--noproxy", "*", "-m", "0.2", "-o", "/dev/null", "-w", "%{http_code}", url)
+		if err == nil && string(out) != fmt.Sprint(status) {
+			err = fmt.Errorf("%s has status %s, want %d", url, out, status)
+		}
+		return err
+	})
 }
 
 // The API server with the address hangs: another one is reached within two seconds.
@@ -295,7 +338,7 @@ func TestAPIAddressPartition(t *testing.T) {
 // All API servers are restarted, one after the other: no new connection fails.
 func TestAPIAddressRollingRestart(t *testing.T) {
 	c := newAPIAddress(t)
-	p := c.probe(t, oneByOne)
+	p := c.probe(t, retrying)
 	for _, n := range c.Nodes {
 		must(t, c.apiServer(n.Name).Stop(t.Context()))
 		_, err := n.StartAPIServer(t.Context())
@@ -304,7 +347,7 @@ func TestAPIAddressRollingRestart(t *testing.T) {
 	}
 	r := p.Stop()
 	t.Log(r)
-	if lost(r) > len(c.Nodes) { // one that is open at the moment of a move is cut
+	if lost(r) > 0 {
 		t.Errorf("%d connections failed", lost(r))
 	}
 }
@@ -313,15 +356,14 @@ func TestAPIAddressRollingRestart(t *testing.T) {
 func TestAPIAddressMoves(t *testing.T) {
 	c := newAPIAddress(t)
 	owner := c.owner(t, lab.APIAddress)
-	p := c.probe(t, oneByOne)
+	p := c.probe(t, retrying)
 	must(t, c.Process("apiaddress-"+owner).Stop(t.Context()))
 	c.announce(t, owner)
 	c.joined(t, owner)
 	answered(t, p, 50)
 	r := p.Stop()
 	t.Log(r)
-	// One that is open at the moment of the move is cut.
-	if now := c.owner(t, lab.APIAddress); now == owner || lost(r) > 1 {
+	if now := c.owner(t, lab.APIAddress); now == owner || lost(r) > 0 {
 		t.Errorf("%d connections failed; %s has the address, and %s had it", lost(r), now, owner)
 	}
 }

@@ -125,7 +125,7 @@ func (c *cluster) connectToAPIServer(t *testing.T, o lab.ProbeOptions, happening
 
 // The manifest of each API server is changed, as `kubeadm upgrade` does it.
 func (c *cluster) replaceAPIServers(t *testing.T) {
-	r := c.connectToAPIServer(t, lab.ProbeOptions{Patience: patience, OneByOne: true}, func() {
+	r := c.connectToAPIServer(t, lab.ProbeOptions{Patience: patience}, func() {
 		for _, n := range c.Nodes {
 			shell(t, n, `cd /etc/kubernetes
 sed 's/tier: control-plane/tier: upgraded/' manifests/kube-apiserver.yaml >next.yaml
@@ -136,7 +136,7 @@ mv next.yaml manifests/kube-apiserver.yaml`)
 			})
 		}
 	})
-	if lost(r) > len(c.Nodes) { // one that is open at the moment of a move is cut
+	if lost(r) > 0 {
 		t.Errorf("%d connections failed", lost(r))
 	}
 }
