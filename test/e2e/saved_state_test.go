@@ -340,6 +340,57 @@ func TestKubeProxyStartsWithoutAPIServer(t *testing.T) {
 	servedByAll(t, c.Client, a)
 }
 
+// All machines lose power, and the nodes boot before the control plane. They have no rules for Services, so they
+// announce nothing. When the API server is back, each address gets one owner, and stays there.
+func TestNodesBootBeforeAPIServer(t *testing.T) {
+	c := newWithoutAPI(t)
+	must(t, c.KillAPI())
+	for _, n := range c.Nodes {
+		must(t, n.PowerOff())
+	}
+	watches := c.askingForAll(t)
+	var booting sync.WaitGroup // kube-proxy waits for the API server
+	ctx, cancel := context.WithCancel(t.Context())
+	defer booting.Wait()
+	defer cancel()
+	for _, n := range c.Nodes {
+		booting.Go(func() { _ = n.PowerOn(ctx) })
+		_, err := c.StartSpeakerAfterBoot(t.Context(), n.Name)
+		must(t, err)
+	}
+	for _, n := range c.Nodes {
+		c.untilSpeakerLogs(t, n.Name, "the node was booted since")
+	}
+	time.Sleep(announcedAgain) // in which nothing must happen
+	for a, w := range watches {
+		if len(w.Changes()) > 0 {
+			t.Errorf("%s is announced by a node without rules:\n%v", a, w)
+		}
+	}
+	must(t, c.StartAPI(t.Context()))
+	for a, w := range watches {
+		c.owners[a] = onlyOwner(t, w, soon)
+	}
+	for _, n := range c.Nodes {
+		must(t, c.speaker(n.Name).Ready(t.Context()))
+	}
+	time.Sleep(savedWithin)
+	c.stay(t, watches)
+	c.killSpeakers(t) // the next ones have the boot ID of the machine again
+}
+
+// untilSpeakerLogs waits until the log of a node's speaker has these words.
+func (c *corner) untilSpeakerLogs(t *testing.T, node string, words ...string) {
+	t.Helper()
+	lab.Eventually(t, soon, func() error {
+		log, err := os.ReadFile(c.speaker(node).Log())
+		if err == nil && !hasAll(string(log), words...) {
+			err = fmt.Errorf("the speaker on %s does not log %q", node, words)
+		}
+		return err
+	})
+}
+
 // A Service that was deleted while no speaker ran is silent as soon as the API server is back.
 func TestDeletedWhileNoSpeakerRan(t *testing.T) {
 	c := newWithoutAPI(t)
@@ -386,13 +437,7 @@ func TestUnusableState(t *testing.T) {
 	c.start(t, "n2", "--kubeconfig", other)
 	c.start(t, "n3")
 	for node, reason := range map[string]string{"n1": "it is damaged", "n2": "it is of another cluster", "n3": "it is of node n1"} {
-		lab.Eventually(t, soon, func() error {
-			log, err := os.ReadFile(c.speaker(node).Log())
-			if err == nil && (!bytes.Contains(log, []byte(reason)) || !bytes.Contains(log, []byte(files[node]))) {
-				err = fmt.Errorf("the speaker on %s does not log %q", node, reason)
-			}
-			return err
-		})
+		c.untilSpeakerLogs(t, node, reason, files[node])
 	}
 	time.Sleep(announcedAgain)
 	for a, change := range heard.Since(began) {

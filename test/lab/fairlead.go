@@ -38,6 +38,17 @@ func (l *Lab) StartController(ctx context.Context, extra ...string) (*Process, e
 // StartSpeaker builds Fairlead's speaker and starts it on a node. It is called
 // speaker-n1, and so is the one after it.
 func (l *Lab) StartSpeaker(ctx context.Context, node string, extra ...string) (*Process, error) {
+	return l.startSpeaker(ctx, node, nil, extra)
+}
+
+// StartSpeakerAfterBoot is StartSpeaker with another boot ID than this machine's, as after a boot of the node.
+func (l *Lab) StartSpeakerAfterBoot(ctx context.Context, node string) (*Process, error) {
+	const script = `cat /proc/sys/kernel/random/uuid >"$0" && mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"`
+	return l.startSpeaker(ctx, node, []string{"unshare", "--mount", "sh", "-c", script, filepath.Join(l.Dir, "boot-id-"+node)}, nil)
+}
+
+// startSpeaker has the command line of a wrapper, if there is one, run the speaker.
+func (l *Lab) startSpeaker(ctx context.Context, node string, wrapper, extra []string) (*Process, error) {
 	bin, err := l.build(ctx, "speaker", "cmd/speaker")
 	if err != nil {
 		return nil, err
@@ -46,7 +57,7 @@ func (l *Lab) StartSpeaker(ctx context.Context, node string, extra ...string) (*
 		extra = append([]string{"--failover=relaxed"}, extra...)
 	}
 	name := "speaker-" + node
-	return l.Node(node).Start(name, slices.Concat([]string{
+	return l.Node(node).Start(name, slices.Concat(wrapper, []string{
 		bin, "--kubeconfig", l.Kubeconfig(Speaker), "--namespace", Namespace, "--node-name", node, "--state-dir", l.StateDir(),
 		"--metrics-bind-address", Metrics, "--health-probe-bind-address", probes(name),
 	}, extra)...)
