@@ -219,9 +219,11 @@ func (s *Snapshot) minority() bool { return 2*len(s.Speakers) < s.Known }
 
 // recordsMinor reports whether a record by which this node replaces another one is minor. A record
 // that replaces a minor one is not, unless this node is in the minority: otherwise two nodes
-// would replace each other's records forever.
+// would replace each other's records forever. The first record of a speaker that has reached none of the
+// others is minor: one of them may announce the address.
 func (s *Snapshot) recordsMinor(replaced election.Record) bool {
-	return s.minority() || s.CutOff && !replaced.Minor
+	uninformed := replaced.Owner == "" && len(s.Speakers) == 1 && s.Known > 1
+	return s.minority() || uninformed || s.CutOff && !replaced.Minor
 }
 
 // mustTake reports whether this node takes the address over regardless of its owner: at a user's

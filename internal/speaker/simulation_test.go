@@ -65,6 +65,21 @@ func simulateSeed(t *testing.T, seed uint64) {
 // A busy node reads the answers of owners late while the gossip is blocked, and takes nothing over.
 func TestSimulationOfBusyWitness(t *testing.T) { simulateSeed(t, 658437681) }
 
+// Of two nodes, one starts while the gossip is blocked. It works again when that one has just decided to announce the
+// addresses of the other.
+func TestSimulationOfUninformedStart(t *testing.T) {
+	for blocked := 2900 * time.Millisecond; blocked < 3300*time.Millisecond; blocked += 100 * time.Millisecond {
+		p := newScenario(1, 2)
+		p.lose(firstFault, 3*time.Second+blocked, lose(1, func(w way) bool { return w.protocol != protocolARP }))
+		p.add(firstFault+time.Second, 2*time.Second, "restart of n1", func(s *simulation) func() {
+			s.stop("n1")
+			return func() { s.start("n1") }
+		})
+		p.concerned["n1"] = true
+		t.Run(blocked.String(), p.run)
+	}
+}
+
 // TestSimulationOfKnownFaults has faults after which two nodes announced an address, or neighbours sent to
 // the one that did not any more.
 func TestSimulationOfKnownFaults(t *testing.T) {
