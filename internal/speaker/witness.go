@@ -3,6 +3,7 @@ package speaker
 import (
 	"cmp"
 	"maps"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"time"
@@ -26,9 +27,10 @@ const (
 	// maxReadDelay is how long after a question unread frames delay a takeover, if the gossip works. Without a
 	// limit, a flood of frames would prevent it.
 	maxReadDelay = 500 * time.Millisecond
-	// askedOfOne is how many addresses one owner is asked for at a time. If it answers for one
-	// of them, it has not failed, and is asked for the others later.
-	askedOfOne = 64
+	// askedFirst is how many addresses an owner is asked for at first, and askedOfOne for how many at a time
+	// after that. If it answers for one of them, it has not failed, and the other questions are spread over
+	// askInterval: while the gossip is blocked, all nodes ask it at the same time.
+	askedFirst, askedOfOne = 2, 64
 	// isolatedInterval is how often a node that receives nothing asks again.
 	isolatedInterval = 250 * time.Millisecond
 	// elicitedNodes is how many other nodes a node that receives no heartbeats asks for a reply.
@@ -57,8 +59,8 @@ type witness struct {
 	silenced  map[netip.Addr]time.Time // address whose owner stopped answering -> when it was first asked without an answer
 	isolated  bool                     // this node receives nothing, so missing answers mean nothing
 	backlog   backlog
-	elicited  time.Time                // when neighbours were last asked for a reply; zero if there was no need
-	expects   bool                     // one of them is known to exist
+	elicited  time.Time // when neighbours were last asked for a reply; zero if there was no need
+	expects   bool      // one of them is known to exist
 }
 
 // backlog is what is known of frames that this node has received and not read. Missing answers may be among them,
@@ -95,11 +97,13 @@ type inquiry struct {
 	since      time.Time // when the first question was sent
 	last       time.Time // when the last question was sent
 	sent       int
-	answered   time.Time // when the last answer was received
-	by         string    // the node that answered
-	unanswered int       // questions since the last answer
-	waiting    time.Time // when the first of these was sent
-	receiving  bool      // this node received a reply shortly before that
+	deferred   bool          // others of its owner are asked first
+	offset     time.Duration // from since to the first question, if the owner answers these
+	answered   time.Time     // when the last answer was received
+	by         string        // the node that answered
+	unanswered int           // questions since the last answer
+	waiting    time.Time     // when the first of these was sent
+	receiving  bool          // this node received a reply shortly before that
 }
 
 // rivalry is another node that announces an address of this one.
@@ -160,28 +164,35 @@ func (w *witness) answers(q *inquiry, now time.Time) bool {
 	return q.unanswered < maxUnanswered || now.Sub(q.last) < askTimeout
 }
 
-// pause returns the time from the last question to the next.
-func (w *witness) pause(q *inquiry) time.Duration {
+// next returns when the next question is due.
+func (w *witness) next(q *inquiry) time.Time {
 	switch {
+	case q.sent == 0 && !q.deferred:
+		return q.since
+	case q.sent == 0 && w.answered[q.Owner].After(q.since):
+		return q.since.Add(q.offset)
+	case q.sent == 0:
+		return q.since.Add(askAgain)
 	case q.sent == 1 && q.answered.IsZero():
-		return askAgain
+		return q.last.Add(askAgain)
 	case w.isolated:
-		return isolatedInterval
+		return q.last.Add(isolatedInterval)
 	case q.unanswered > 0:
-		return askTimeout
+		return q.last.Add(askTimeout)
 	default:
-		return askInterval
+		return q.last.Add(askInterval)
 	}
 }
 
 // setQuestions replaces the open questions.
 func (w *witness) setQuestions(now time.Time, questions []plan.Question) {
-	open := make(map[netip.Addr]*inquiry, len(questions))
+	open, added := make(map[netip.Addr]*inquiry, len(questions)), map[string]int{}
 	for _, asked := range questions {
 		q := w.inquiries[asked.Addr]
 		if q == nil || q.Owner != asked.Owner {
-			q = &inquiry{since: now, waiting: now}
-			w.elicited = time.Time{} // replies from before the question do not count
+			added[asked.Owner]++
+			q = &inquiry{since: now, waiting: now, deferred: added[asked.Owner] > askedFirst, offset: rand.N(askInterval)}
+			w.elicited = time.Time{}                                                                                       // replies from before the question do not count
 		}
 		q.Question = asked
 		open[asked.Addr] = q
@@ -206,7 +217,7 @@ func (w *witness) due(now time.Time) (out []plan.Question) {
 	})
 	of := map[string]int{}
 	for _, q := range waiting {
-		if now.Sub(q.last) < w.pause(q) || of[q.Owner] == askedOfOne || q.unanswered > 0 && w.backlog.delays(q, now) {
+		if now.Before(w.next(q)) || of[q.Owner] == askedOfOne || q.unanswered > 0 && w.backlog.delays(q, now) {
 			continue
 		}
 		of[q.Owner]++
@@ -259,7 +270,7 @@ func (w *witness) wait(now time.Time) (wait time.Duration) {
 			sooner(now.Add(askAgain))
 			continue
 		}
-		sooner(q.last.Add(w.pause(q)))
+		sooner(w.next(q))
 		if q.answered.IsZero() && now.Before(q.since.Add(askTimeout)) {
 			sooner(q.since.Add(askTimeout))
 		}
@@ -312,7 +323,7 @@ func (w *witness) updateRivals(now time.Time, rows []lb.L2Announcement, claims m
 		asked, silent := w.silenced[row.Addr]
 		switch {
 		case self.severed && r != nil && r.yielded, // until the gossip decides
-			outranked && r.yielded && !claimed, // layer2 forgets the claims of an address that it stops
+			outranked && r.yielded && !claimed,     // layer2 forgets the claims of an address that it stops
 			outranked && !reached && node > w.node: // this third node yields to the rival, too
 			rivals[row.Addr] = r
 			continue

@@ -106,7 +106,7 @@ func TestWitness(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			w := newWitness("n1")
 			w.setQuestions(start, questions(test.ask))
-			if asked := len(w.due(start)); asked != min(test.ask, askedOfOne) {
+			if asked := len(w.due(start)); asked != min(test.ask, askedFirst) {
 				t.Errorf("asked for %d addresses", asked)
 			}
 			w.elicit(start, test.noHeartbeats, func() bool { return true })
@@ -116,6 +116,32 @@ func TestWitness(t *testing.T) {
 				t.Errorf("silent for %d addresses, isolated %v; want %d, %v", len(got), w.isolated, test.silent, test.isolated)
 			}
 		})
+	}
+}
+
+// All nodes may ask one owner at the same time, so it gets many questions at once only if it does not answer.
+func TestQuestionsAreSpread(t *testing.T) {
+	var questions []plan.Question
+	for i := range askedOfOne {
+		questions = append(questions, plan.Question{Addr: simAddress(i), Owner: "n2"})
+	}
+	for _, answers := range []bool{true, false} {
+		w, start := newWitness("n1"), time.Now()
+		w.setQuestions(start, questions)
+		w.due(start)
+		if answers {
+			claim := layer2.NodeClaim{MAC: macOf("n2"), Seen: start.Add(time.Millisecond)}
+			w.recordClaims(map[netip.Addr]layer2.NodeClaim{vip: claim}, map[string]string{claim.MAC: "n2"})
+		}
+		if asked := len(w.due(start.Add(askAgain))); (asked < askedOfOne/2) != answers {
+			t.Errorf("the owner answers: %t, and is asked for %d more addresses at once", answers, asked)
+		}
+		w.due(start.Add(askInterval))
+		for a, q := range w.inquiries {
+			if q.sent == 0 {
+				t.Errorf("%s was not asked for within %v", a, askInterval)
+			}
+		}
 	}
 }
 
