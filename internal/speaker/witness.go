@@ -192,7 +192,7 @@ func (w *witness) setQuestions(now time.Time, questions []plan.Question) {
 		if q == nil || q.Owner != asked.Owner {
 			added[asked.Owner]++
 			q = &inquiry{since: now, waiting: now, deferred: added[asked.Owner] > askedFirst, offset: rand.N(askInterval)}
-			w.elicited = time.Time{}                                                                                       // replies from before the question do not count
+			w.elicited = time.Time{} // replies from before the question do not count
 		}
 		q.Question = asked
 		open[asked.Addr] = q
