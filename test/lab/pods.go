@@ -19,6 +19,9 @@ import (
 // cniPlugins is where Debian's containernetworking-plugins are.
 const cniPlugins = "/usr/lib/cni"
 
+// cniFile is the configuration of a node's CNI plugins, among its files.
+const cniFile = "cni/lab.conflist"
+
 // nodeUp is how long a node may take to run pods; a busy machine needs it.
 const nodeUp = 2 * time.Minute
 
@@ -169,13 +172,14 @@ func (h *Host) writeRuntimeConfig() error {
 	if err != nil {
 		return err
 	}
-	cni, err := json.MarshalIndent(h.cniConfig(), "", "  ")
+	// Each pod has a cable of its own, as with AddBackend: all that it sends passes kube-proxy's rules.
+	cni, err := h.cniConfig(object{"type": "ptp"})
 	if err != nil {
 		return err
 	}
 	for name, content := range map[string][]byte{
 		"containerd.toml": fmt.Appendf(nil, containerdConfig, PodImage, h.file("cni"), cniPlugins),
-		"kubelet.yaml":    kubelet, "cni/lab.conflist": cni,
+		"kubelet.yaml":    kubelet, cniFile: cni,
 	} {
 		if err := os.WriteFile(h.file(name), content, 0o600); err != nil {
 			return err
@@ -234,19 +238,30 @@ func (h *Host) kubeletConfig() object {
 	}
 }
 
-// cniConfig gives each pod a cable of its own, as AddBackend does: all that a pod
-// sends goes through the node's network stack, and so through kube-proxy's rules.
-func (h *Host) cniConfig() object {
+// cniConfig returns the configuration with this plugin, which gets the node's addresses for pods.
+func (h *Host) cniConfig(plugin object) ([]byte, error) {
 	subnet := func(p netip.Prefix) []object { return []object{{"subnet": p.String()}} }
-	return object{
-		"cniVersion": "1.0.0", "name": "lab",
-		"plugins": []object{{
-			"type": "ptp",
-			"ipam": object{
-				"type":   "host-local",
-				"ranges": [][]object{subnet(podCIDR4(h.node)), subnet(podCIDR6(h.node))},
-				"routes": []object{{"dst": "0.0.0.0/0"}, {"dst": "::/0"}},
-			},
-		}},
+	plugin["ipam"] = object{
+		"type":   "host-local",
+		"ranges": [][]object{subnet(podCIDR4(h.node)), subnet(podCIDR6(h.node))},
+		"routes": []object{{"dst": "0.0.0.0/0"}, {"dst": "::/0"}},
 	}
+	return json.MarshalIndent(object{"cniVersion": "1.0.0", "name": "lab", "plugins": []object{plugin}}, "", "  ")
+}
+
+// ReplaceCNI has new pods of the node connected by a bridge, as most CNIs do, and removes the lab's routes to pods: a
+// program that the caller starts must add them. It returns the file with the configuration. The MTU is in bytes.
+func (h *Host) ReplaceCNI(ctx context.Context, bridge string, mtu int) (file string, err error) {
+	var commands []string
+	for _, n := range h.lab.Nodes {
+		commands = append(commands, "route del "+podCIDR4(n.node).String(), "route del "+podCIDR6(n.node).String())
+	}
+	if err := ipBatch(ctx, h.NS, commands); err != nil {
+		return "", err
+	}
+	config, err := h.cniConfig(object{"type": "bridge", "bridge": bridge, "mtu": mtu, "isGateway": true, "hairpinMode": true})
+	if err != nil {
+		return "", err
+	}
+	return h.file(cniFile), os.WriteFile(h.file(cniFile), config, 0o600)
 }
