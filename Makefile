@@ -79,8 +79,9 @@ test-ingress: DEPS := --tests
 test-ingress: deps assets $(TRAEFIK) ## test an Ingress and a Gateway with Traefik, from PATH or conda-forge; TRAEFIK=path names another
 	go test -count=1 -timeout 30m -v -run TestTraefik ./test/story -traefik=$(abspath $(TRAEFIK))
 
-test-integrations: deps assets ## build Contour and external-dns from their modules, and test them with Fairlead
-	go test -count=1 -timeout 1h -v -run 'TestContour|TestExternalDNS' ./test/story -integrations
+test-integrations: DEPS := --kernel
+test-integrations: deps assets ## build Contour, external-dns, Flannel and kube-router from their modules, and test them with Fairlead
+	go test -count=1 -timeout 1h -v -run 'TestContour|TestExternalDNS|TestFlannel|TestKubeRouter' ./test/story -integrations
 
 bin/traefik/bin/traefik:
 	@command -v micromamba >/dev/null || { echo "Debian has no package of Traefik. Install Traefik 3.7, or micromamba to get it from conda-forge." >&2; exit 1; }

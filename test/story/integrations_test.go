@@ -14,25 +14,37 @@ import (
 	"github.com/fairlead-lb/fairlead/test/lab"
 )
 
-var integrations = flag.Bool("integrations", false, "run TestContour and TestExternalDNS, which build these programs")
+var integrations = flag.Bool("integrations", false, "run the tests that build other projects' programs")
 
 const (
 	contourModule, contourVersion = "github.com/projectcontour/contour", "@v1.33.8"
 	externalDNS                   = "sigs.k8s.io/external-dns@v0.20.0"
 )
 
-// withProgram starts a cluster without nodes, with Fairlead's controller, and builds a program to run next to that.
-func withProgram(t *testing.T, program string) (c *cluster, bin string) {
+func requireIntegrations(t *testing.T) {
 	t.Helper()
 	if !*integrations {
 		t.Skip("building the program takes minutes: run make test-integrations")
 	}
+}
+
+// install builds a program, and returns its directory. If source is not "", it is built in that directory.
+func install(t *testing.T, program, source string) (bin string) {
+	t.Helper()
 	bin = t.TempDir()
-	install := exec.CommandContext(t.Context(), "go", "install", program)
-	install.Env = append(os.Environ(), "GOBIN="+bin)
-	if out, err := install.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", install, err, out)
+	cmd := exec.CommandContext(t.Context(), "go", "install", program)
+	cmd.Dir, cmd.Env = source, append(os.Environ(), "GOBIN="+bin, "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", cmd, err, out)
 	}
+	return bin
+}
+
+// withProgram starts a cluster without nodes, with Fairlead's controller, and builds a program to run next to that.
+func withProgram(t *testing.T, program string) (c *cluster, bin string) {
+	t.Helper()
+	requireIntegrations(t)
+	bin = install(t, program, "")
 	c = &cluster{Lab: lab.New(t, lab.Options{ControlPlaneOnly: true})}
 	must(t, c.Install(t.Context()))
 	_, err := c.StartController(t.Context())
