@@ -21,6 +21,10 @@ TRAEFIK ?= $(or $(shell command -v traefik),bin/traefik/bin/traefik)
 LONG_TESTS := $(shell grep '^Test' hack/long-tests.txt | paste -sd '|')
 SUITES := test-long test-kubeadm test-ingress test-integrations test-routers test-built-kernel test-kernel e2e-kubernetes
 PLUGINS := linux-amd64 linux-arm64 darwin-amd64 darwin-arm64 windows-amd64
+ifdef KUBE
+KUBE_PREFIX := $(CURDIR)/bin/_kube-$(KUBE)
+export FAIRLEAD_KUBE_ASSETS := $(KUBE_PREFIX)/bin
+endif
 
 .DEFAULT_GOAL := help
 .PHONY: help docs docs-serve build test demo lab-up lab-down lint generate verify fuzz bench bench-scale images clean deps assets unit simulate cover test-install golden helm story plugins soak e2e-kubernetes test-kernel test-kubeadm test-ingress test-integrations test-routers test-built-kernel test-long test-all
@@ -181,5 +185,6 @@ clean: lab-down ## remove labs and build output
 deps: ## install the Debian packages that the lab needs, and print which and why
 	@./hack/deps.sh $(DEPS)
 
-assets: ## build the programs of labs (Kubernetes, containerd, Helm); takes about fifteen minutes, once
-	@go run ./test/lab/cmd/lab assets
+assets: ## build the programs of labs (Kubernetes, containerd, Helm); takes about fifteen minutes, once. With KUBE=1.31 all tests use that version
+	@FAIRLEAD_KUBE_ASSETS= go run ./test/lab/cmd/lab assets
+	@$(if $(KUBE),./hack/kubernetes.sh $(KUBE) $(KUBE_PREFIX))
