@@ -3,6 +3,7 @@ package lab
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -55,6 +56,7 @@ type shot struct {
 	answers int
 	node    string
 	source  netip.Addr // of the question, as the backend saw it
+	err     error      // why there is no answer, if the client was told
 }
 
 // ProbeReport is what a client has seen.
@@ -81,6 +83,10 @@ type ProbeReport struct {
 	Nodes   map[string]int
 	Sources map[netip.Addr]int
 
+	// FirstFailure is when and how the first request of ProbeHTTP failed: a reset has other causes
+	// than a timeout.
+	FirstFailure error
+
 	Err error // why probes could not be sent, the first time; a cable that is out is no reason
 }
 
@@ -88,6 +94,9 @@ type ProbeReport struct {
 func (r ProbeReport) String() string {
 	s := fmt.Sprintf("%d sent, %d answered, %d late, %d twice; longest outage %d ms; nodes %v; sources %v",
 		r.Sent, r.Answered, r.Late, r.Duplicated, r.LongestOutage.Milliseconds(), r.Nodes, r.Sources)
+	if r.FirstFailure != nil {
+		s += fmt.Sprintf("; first failure %v", r.FirstFailure)
+	}
 	if r.Err != nil {
 		s += fmt.Sprintf("; %v", r.Err)
 	}
@@ -187,6 +196,9 @@ func report(shots []shot, patience time.Duration) ProbeReport {
 		}
 		if s.answers > 0 {
 			r.Late++
+		}
+		if s.err != nil && r.FirstFailure == nil {
+			r.FirstFailure = fmt.Errorf("of request %d, sent at %s: %w", i, s.sent.Format("15:04:05.000"), s.err)
 		}
 		if since.IsZero() {
 			since = s.sent
@@ -305,12 +317,25 @@ func (p *Probe) askHTTP(h *Host, to netip.AddrPort, seq int) {
 	if p.opts.HTTPS {
 		url = "https://" + to.String() + "/version"
 	}
-	res, err := web.Get(url)
+	line, err := body(web.Get(url))
+	if err == nil {
+		p.answered(seq, line)
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.shots[seq].err = err
+}
+
+// body returns the text of a response with the status 200.
+func body(res *http.Response, err error) (string, error) {
 	if err != nil {
-		return // a question without an answer
+		return "", err
 	}
 	defer res.Body.Close()
-	if line, err := io.ReadAll(res.Body); err == nil && res.StatusCode == http.StatusOK {
-		p.answered(seq, string(line))
+	if res.StatusCode != http.StatusOK {
+		return "", errors.New(res.Status)
 	}
+	text, err := io.ReadAll(res.Body)
+	return string(text), err
 }
