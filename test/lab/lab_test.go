@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -92,6 +93,35 @@ func TestTraffic(t *testing.T) {
 				return err
 			})
 		}
+	})
+
+	t.Run("ports of connections that came too early", func(t *testing.T) {
+		to := netip.MustParseAddrPort("10.30.0.1:80")
+		_, err := l.Client.Exec(ctx, "sh", "-ec", fmt.Sprintf(
+			"ip route add %s via %s; echo 40000 40199 >/proc/sys/net/ipv4/ip_local_port_range", to.Addr(), n1.IPv4))
+		must(t, err)
+		must(t, l.Client.Do(func() error {
+			for port := 40000; port < 40200; port++ {
+				early := net.Dialer{LocalAddr: &net.TCPAddr{Port: port}, Timeout: 5 * time.Millisecond}
+				if _, err := early.Dial("tcp", to.String()); err == nil {
+					return fmt.Errorf("%s answers before it is assigned", to)
+				}
+			}
+			return nil
+		}))
+		setIngress(t, l, svc, to.Addr())
+		lab.Eventually(t, 5*time.Second, func() error {
+			_, err := n1.Exec(ctx, "curl", "-sSm1", "http://"+to.String())
+			return err
+		})
+		p := l.Client.ProbeHTTP(to, lab.ProbeOptions{Interval: 50 * time.Millisecond, Patience: 3 * time.Second})
+		defer p.Stop()
+		lab.Eventually(t, 10*time.Second, func() error {
+			if r := p.Report(); r.Answered < 10 || r.Answered < r.Sent {
+				return fmt.Errorf("want 10 answers and no loss: %v", r)
+			}
+			return nil
+		})
 	})
 
 	t.Run("endpoint conditions", func(t *testing.T) {

@@ -117,6 +117,7 @@ func (h *Host) ProbeUDP(to netip.AddrPort, opts ...ProbeOptions) *Probe {
 // ProbeHTTP makes a TCP connection and a request each time.
 func (h *Host) ProbeHTTP(to netip.AddrPort, opts ...ProbeOptions) *Probe {
 	p, ctx := newProbe(opts)
+	h.lab.forgetAttempts(ctx, to.Addr())
 	p.idle.Go(func() {
 		p.tick(ctx, func(seq int) {
 			if p.opts.OneByOne {
@@ -127,6 +128,17 @@ func (h *Host) ProbeHTTP(to netip.AddrPort, opts ...ProbeOptions) *Probe {
 		})
 	})
 	return p
+}
+
+// forgetAttempts deletes the nodes' conntrack entries of unanswered TCP connections to an address.
+//
+// A SYN that reaches a node before kube-proxy has rules for the address leaves an entry without NAT
+// for two minutes. A later connection that happens to get the same source port matches it, and fails.
+func (l *Lab) forgetAttempts(ctx context.Context, to netip.Addr) {
+	for _, n := range l.Nodes {
+		// It fails if there is no such entry.
+		_, _ = n.Exec(ctx, "conntrack", "-D", "-p", "tcp", "--state", "SYN_SENT", "--orig-dst", to.String())
+	}
 }
 
 func newProbe(opts []ProbeOptions) (*Probe, context.Context) {
