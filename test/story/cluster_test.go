@@ -301,3 +301,13 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+// emptyCluster starts a cluster that runs pods, and has none.
+func emptyCluster(t *testing.T) *cluster {
+	t.Helper()
+	c := &cluster{Lab: lab.New(t, lab.Options{Pods: true})}
+	var err error
+	c.api, err = c.API()
+	must(t, err)
+	return c
+}

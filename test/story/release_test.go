@@ -28,10 +28,7 @@ var addresses = []string{"172.30.0.100-172.30.0.149", "fd30::100-fd30::149"}
 func TestRelease(t *testing.T) {
 	lab.Require(t)
 	dist := buildRelease(t)
-	c := &cluster{Lab: lab.New(t, lab.Options{Pods: true})}
-	var err error
-	c.api, err = c.API()
-	must(t, err)
+	c := emptyCluster(t)
 
 	r := &registry{blobs: map[string][]byte{}, tags: map[string]string{}}
 	r.addImage(t, filepath.Join(dist, "fairlead-image.tar"))

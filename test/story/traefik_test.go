@@ -27,10 +27,7 @@ func TestTraefik(t *testing.T) {
 	if *traefik == "" {
 		t.Skip("Debian has no package of Traefik: run make test-ingress")
 	}
-	c := &cluster{Lab: lab.New(t, lab.Options{Pods: true})}
-	var err error
-	c.api, err = c.API()
-	must(t, err)
+	c := emptyCluster(t)
 	must(t, c.LoadPrograms(t.Context(), []string{*traefik}, "fairlead.dev/lab/traefik:v1"))
 	must(t, c.InstallChart(t.Context()))
 	c.kubectl(t, "apply", "--server-side", "-f", filepath.Join(moduleDir(t, gatewayAPI), "config", "crd", "standard"))
