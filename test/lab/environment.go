@@ -20,6 +20,9 @@ const (
 	// ProxyModeEnv is the default of Options.ProxyMode.
 	ProxyModeEnv = "FAIRLEAD_LAB_PROXY"
 
+	// KubeRouterEnv is the path of kube-router, for the ProxyMode KubeRouter.
+	KubeRouterEnv = "FAIRLEAD_LAB_KUBE_ROUTER"
+
 	// NodesEnv is the default of Options.Nodes.
 	NodesEnv = "FAIRLEAD_LAB_NODES"
 
@@ -35,6 +38,9 @@ const (
 
 // DefaultProxyMode is that of labs whose options have none.
 func DefaultProxyMode() string { return cmp.Or(os.Getenv(ProxyModeEnv), NFTables) }
+
+// KubeRouterPackage is the version of kube-router that tests build.
+const KubeRouterPackage = "github.com/cloudnativelabs/kube-router/v2/cmd/kube-router@v2.1.0"
 
 // Programs builds all the programs of the repository that labs run, for ProgramsEnv, and returns their
 // folder.

@@ -30,6 +30,9 @@ const (
 	IPVS     = "ipvs"
 )
 
+// KubeRouter is the ProxyMode in which the service proxy of kube-router replaces kube-proxy. It needs IPVS.
+const KubeRouter = "kube-router"
+
 // Options say what kind of lab to start. The zero value is a good one.
 type Options struct {
 	// Nodes is how many nodes the cluster has; 0 means 3, or as many as NodesEnv says.
@@ -48,8 +51,8 @@ type Options struct {
 	// no control plane yet. It implies Pods.
 	Kubeadm bool
 
-	// ProxyMode is kube-proxy's: NFTables, IPTables or IPVS (with strictARP); empty means
-	// DefaultProxyMode.
+	// ProxyMode is kube-proxy's: NFTables, IPTables or IPVS (with strictARP); or KubeRouter.
+	// Empty means DefaultProxyMode.
 	ProxyMode string
 
 	// IPv6Only leaves out IPv4: hosts, pods and Services have IPv6 addresses alone.

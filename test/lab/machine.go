@@ -33,9 +33,11 @@ func (h *Host) boot(ctx context.Context) error {
 // StartWithOwnFiles starts a program on a node that runs pods. What it writes to /run, /var/lib and /etc/iproute2 is the
 // node's, and not the machine's.
 func (h *Host) StartWithOwnFiles(name string, argv ...string) (*Process, error) {
-	const script = `mount -t tmpfs tmpfs /etc/iproute2 && touch /etc/iproute2/rt_tables && exec "$@"`
-	return h.start(name, h.within(), append([]string{"sh", "-c", script, "sh"}, argv...)...)
+	return h.start(name, h.within(), append([]string{"sh", "-c", ownRoutingTables, "sh"}, argv...)...)
 }
+
+// ownRoutingTables is a script that runs its arguments with an empty list of routing tables, to which kube-router writes.
+const ownRoutingTables = `mount -t tmpfs tmpfs /etc/iproute2 && touch /etc/iproute2/rt_tables && exec "$@"`
 
 // asFirst starts a command as the first process of namespaces of its own.
 func (h *Host) asFirst(cmd *exec.Cmd) error {

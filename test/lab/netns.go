@@ -296,9 +296,21 @@ func lockFile(path string) (unlock func(), err error) {
 // Dial connects from inside the host's namespace. A connection belongs to the
 // namespace it was made in, so afterwards any goroutine may use it.
 func (h *Host) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	var conn net.Conn
-	err := h.Do(func() (err error) {
-		var d net.Dialer
+	return h.dial(ctx, net.Dialer{}, network, address)
+}
+
+// DialFromOwnAddress is Dial by TCP from h.IPv4 or h.IPv6. A node that has the IPv6 addresses of Services on an
+// interface would choose the destination as the source, which kube-router does not serve.
+func (h *Host) DialFromOwnAddress(ctx context.Context, network, address string) (net.Conn, error) {
+	source := h.IPv4
+	if strings.HasPrefix(address, "[") {
+		source = h.IPv6
+	}
+	return h.dial(ctx, net.Dialer{LocalAddr: &net.TCPAddr{IP: source.AsSlice()}}, network, address)
+}
+
+func (h *Host) dial(ctx context.Context, d net.Dialer, network, address string) (conn net.Conn, err error) {
+	err = h.Do(func() (err error) {
 		conn, err = d.DialContext(ctx, network, address)
 		return err
 	})

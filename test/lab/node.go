@@ -1,8 +1,10 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -77,17 +79,7 @@ func (l *Lab) RestartKubeProxy(ctx context.Context, node string, extra ...string
 // startKubeProxy starts kube-proxy on a node and waits until it has written
 // its rules.
 func (l *Lab) startKubeProxy(ctx context.Context, h *Host, extra ...string) error {
-	const healthz = "127.0.0.1:10256"
-	args := []string{
-		filepath.Join(l.assets, KubeProxy),
-		"--kubeconfig", l.Kubeconfig(kubeProxy), "--hostname-override", h.Name,
-		"--proxy-mode", l.opts.ProxyMode, "--ipvs-strict-arp", "--cluster-cidr", l.cidrs(podCIDRs),
-		"--healthz-bind-address", healthz, "--metrics-bind-address", "127.0.0.1:10249",
-		// 0 leaves the limits of connection tracking as they are: they belong
-		// to the machine, not to the namespace.
-		"--conntrack-max-per-core", "0",
-		"--conntrack-tcp-timeout-established", "0s", "--conntrack-tcp-timeout-close-wait", "0s",
-	}
+	args, healthz := l.proxyCommand(h)
 	p, err := h.Start(kubeProxy+"-"+h.Name, append(args, extra...)...)
 	if err != nil {
 		return err
@@ -97,4 +89,28 @@ func (l *Lab) startKubeProxy(ctx context.Context, h *Host, extra ...string) erro
 	return p.wait(ctx, "healthy", func(ctx context.Context) error {
 		return h.get(ctx, "http://"+healthz+"/healthz")
 	})
+}
+
+// proxyCommand returns the command of a node's service proxy, and where it serves /healthz.
+func (l *Lab) proxyCommand(h *Host) (argv []string, healthz string) {
+	if l.opts.ProxyMode == KubeRouter {
+		return []string{
+			"unshare", "--mount", "sh", "-c", ownRoutingTables, "sh", cmp.Or(os.Getenv(KubeRouterEnv), "kube-router"),
+			"--kubeconfig", l.Kubeconfig(Admin), "--hostname-override", h.Name, "--enable-ipv6",
+			"--run-firewall=false", "--auto-mtu=false", // its router stays on: otherwise it masquerades nothing
+			"--enable-cni=false", "--enable-overlay=false", "--enable-pod-egress=false", "--enable-ibgp=false",
+			"--service-cluster-ip-range", l.cidrs(serviceCIDRs),
+		}, "127.0.0.1:20244"
+	}
+	healthz = "127.0.0.1:10256"
+	return []string{
+		filepath.Join(l.assets, KubeProxy),
+		"--kubeconfig", l.Kubeconfig(kubeProxy), "--hostname-override", h.Name,
+		"--proxy-mode", l.opts.ProxyMode, "--ipvs-strict-arp", "--cluster-cidr", l.cidrs(podCIDRs),
+		"--healthz-bind-address", healthz, "--metrics-bind-address", "127.0.0.1:10249",
+		// 0 leaves the limits of connection tracking as they are: they belong
+		// to the machine, not to the namespace.
+		"--conntrack-max-per-core", "0",
+		"--conntrack-tcp-timeout-established", "0s", "--conntrack-tcp-timeout-close-wait", "0s",
+	}, healthz
 }

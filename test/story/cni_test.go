@@ -14,10 +14,7 @@ import (
 	"github.com/fairlead-lb/fairlead/test/lab"
 )
 
-const (
-	flannel    = "github.com/flannel-io/flannel@v0.28.11"
-	kubeRouter = "github.com/cloudnativelabs/kube-router/v2/cmd/kube-router@v2.1.0"
-)
+const flannel = "github.com/flannel-io/flannel@v0.28.11"
 
 // Flannel connects the pods by VXLAN. Its CNI plugin would only call the plugin bridge, which the lab does directly.
 func TestFlannel(t *testing.T) {
@@ -45,7 +42,7 @@ func flannelSource(t *testing.T) string {
 // kube-router connects the pods by BGP between the nodes, so it has port 179 on each.
 func TestKubeRouter(t *testing.T) {
 	requireIntegrations(t)
-	bin := install(t, kubeRouter, "")
+	bin := install(t, lab.KubeRouterPackage, "")
 	withCNI(t, "kube-bridge", 1500, func(n *lab.Host, kubeconfig, cniFile string) []string {
 		return []string{
 			"KUBE_ROUTER_CNI_CONF_FILE=" + cniFile, bin + "/kube-router", "--kubeconfig", kubeconfig, "--hostname-override", n.Name,
@@ -58,10 +55,7 @@ func TestKubeRouter(t *testing.T) {
 // withCNI tests the chart's defaults in a cluster whose pods are connected by a daemon on each node.
 func withCNI(t *testing.T, bridge string, mtu int, daemon func(n *lab.Host, kubeconfig, cniFile string) []string) {
 	t.Helper()
-	c := &cluster{Lab: lab.New(t, lab.Options{Pods: true})}
-	var err error
-	c.api, err = c.API()
-	must(t, err)
+	c := emptyCluster(t)
 	for _, n := range c.Nodes {
 		file, err := n.ReplaceCNI(t.Context(), bridge, mtu)
 		must(t, err)
