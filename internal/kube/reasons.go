@@ -269,8 +269,8 @@ var ReasonSections = []lb.ReasonSection{
 		{
 			Name:    v1alpha1.ReasonStrictARPMissing,
 			Code:    "FL4201",
-			Meaning: "kube-proxy in IPVS mode has the Services' addresses on an interface, and the kernel answers for all of them",
-			Fix:     "set ipvs.strictARP: true in the configuration of kube-proxy, and restart kube-proxy",
+			Meaning: "kube-proxy in IPVS mode, or kube-router, has the Services' addresses on an interface, and the kernel answers for all of them",
+			Fix:     "set ipvs.strictARP: true in the configuration of kube-proxy, and restart kube-proxy; kube-router only needs a restart",
 		},
 		{
 			Name:    v1alpha1.ReasonAddressHeld,

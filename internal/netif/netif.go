@@ -149,5 +149,11 @@ type Host struct {
 	Suppressing  map[string][]string // bridge -> ports with neigh_suppress (bridge(8)), which do not forward gratuitous ARP
 }
 
-// IPVS is the interface to which kube-proxy in IPVS mode adds the addresses of all Services.
-const IPVS = "kube-ipvs0"
+// The interfaces to which service proxies add the addresses of all Services.
+const (
+	IPVS       = "kube-ipvs0"    // of kube-proxy in IPVS mode
+	KubeRouter = "kube-dummy-if" // of kube-router
+)
+
+// OfServiceProxy reports whether a service proxy adds the addresses of all Services to the interface.
+func OfServiceProxy(name string) bool { return name == IPVS || name == KubeRouter }

@@ -27,7 +27,7 @@ func List() (list []Interface, rest []Address, err error) {
 		return nil, nil, err
 	}
 	kinds, names := kindsOf(links), namesOf(links)
-	addrs = slices.DeleteFunc(addrs, func(a netlink.Addr) bool { return slices.Contains(serviceInterfaces, names[a.LinkIndex]) })
+	addrs = slices.DeleteFunc(addrs, func(a netlink.Addr) bool { return OfServiceProxy(names[a.LinkIndex]) })
 	var out []Interface
 	for _, l := range links {
 		a := l.Attrs()
@@ -44,10 +44,6 @@ func List() (list []Interface, rest []Address, err error) {
 	slices.SortFunc(out, func(x, y Interface) int { return strings.Compare(x.Name, y.Name) })
 	return out, restOf(addrs, out, names), nil
 }
-
-// serviceInterfaces are the interfaces to which service proxies (kube-proxy in IPVS mode,
-// kube-router) add the addresses of all Services.
-var serviceInterfaces = []string{IPVS, "kube-dummy-if"}
 
 // restOf returns the addresses that are on none of the interfaces, each once, sorted.
 func restOf(addrs []netlink.Addr, list []Interface, names map[int]string) (out []Address) {

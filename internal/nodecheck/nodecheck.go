@@ -87,14 +87,14 @@ func Check(f Facts, s Services, interfaces []string) []Finding {
 
 // heldAddresses finds addresses of Services that are configured on the node. Its kernel
 // answers for them by ARP on every interface whose arp_ignore permits it, and by NDP only on
-// the interface that has the address; no client can send a solicitation to kube-ipvs0.
+// the interface that has the address; no client can send a solicitation to that of a service proxy.
 func heldAddresses(f Facts, s Services, interfaces []string) (out []Finding) {
 	var byIPVS []netip.Addr
 	for _, a := range slices.SortedFunc(maps.Keys(f.Held), netip.Addr.Compare) {
 		on := f.Held[a].Interface
 		switch {
 		case !s.Has(a):
-		case on == netif.IPVS:
+		case netif.OfServiceProxy(on):
 			if a.Is4() {
 				byIPVS = append(byIPVS, a)
 			}
@@ -104,9 +104,14 @@ func heldAddresses(f Facts, s Services, interfaces []string) (out []Finding) {
 	}
 	answers := slices.DeleteFunc(slices.Clone(interfaces), func(i string) bool { return f.ARPIgnore[i] > 0 })
 	if len(byIPVS) > 0 && len(answers) > 0 {
+		on := f.Held[byIPVS[0]].Interface
+		proxy, fix := "kube-proxy in IPVS mode", "set ipvs.strictARP: true in kube-proxy's configuration, and restart kube-proxy"
+		if on == netif.KubeRouter {
+			proxy, fix = "kube-router", "remove what resets it on the node, and restart kube-router, which sets it"
+		}
 		out = append(out, Finding{StrictARPMissing, fmt.Sprintf(
-			"kube-proxy in IPVS mode has %s (%d addresses of Services) on %s, and net.ipv4.conf.%s.arp_ignore is 0: the kernel answers for them even if another node announces them; "+
-				"set ipvs.strictARP: true in kube-proxy's configuration, and restart kube-proxy", byIPVS[0], len(byIPVS), netif.IPVS, answers[0])})
+			"%s has %s (%d addresses of Services) on %s, and net.ipv4.conf.%s.arp_ignore is 0: the kernel answers for them even if another node announces them; %s",
+			proxy, byIPVS[0], len(byIPVS), on, answers[0], fix)})
 	}
 	return out
 }

@@ -36,6 +36,7 @@ func (s services) HasFamily(f lb.Family) bool {
 func TestCheck(t *testing.T) {
 	vip, vip6, own := netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8::100"), netip.MustParseAddr("192.0.2.1")
 	ipvs, lo := netif.Held{Interface: netif.IPVS, Bits: 32}, netif.Held{Interface: "lo", Bits: 32}
+	router := netif.Held{Interface: netif.KubeRouter, Bits: 32}
 	tests := []struct {
 		name   string
 		change func(*Facts)
@@ -44,6 +45,8 @@ func TestCheck(t *testing.T) {
 		{"nothing", func(*Facts) {}, nil},
 		{"IPVS, strictARP", func(f *Facts) { f.Held[vip], f.ARPIgnore["eth0"] = ipvs, 1 }, nil},
 		{"IPVS", func(f *Facts) { f.Held[vip] = ipvs }, []Kind{StrictARPMissing}},
+		{"kube-router", func(f *Facts) { f.Held[vip], f.Held[vip6], f.ARPIgnore["eth0"] = router, router, 1 }, nil},
+		{"kube-router, arp_ignore was reset", func(f *Facts) { f.Held[vip] = router }, []Kind{StrictARPMissing}},
 		{"IPVS, IPv6 alone", func(f *Facts) { f.Held[vip6] = ipvs }, nil},
 		{"an address that no Service has", func(f *Facts) { f.Held[netip.MustParseAddr("192.0.2.101")] = lo }, nil},
 		{"a Service's address on lo", func(f *Facts) { f.Held[vip] = lo }, []Kind{AddressHeld}},

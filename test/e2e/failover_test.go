@@ -94,7 +94,7 @@ func (f *failover) serveFrom(t *testing.T, a netip.Addr, node string) {
 	for _, n := range f.Nodes {
 		lab.Eventually(t, soon, func() error {
 			for range 30 { // one of two would be hit by chance, in one of the 50 tries of a second
-				if from, err := ask(n, a); err != nil || from != node {
+				if from, err := askBy(n.DialFromOwnAddress, a); err != nil || from != node {
 					return fmt.Errorf("on %s the Service is answered by %q, want %s: %w", n.Name, from, node, err)
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/netip"
 	"os"
@@ -662,8 +663,10 @@ func onlyOwner(t *testing.T, w *lab.NeighbourWatch, within time.Duration, others
 }
 
 // ask makes one HTTP request and returns the node that answered it.
-func ask(from *lab.Host, to netip.Addr) (node string, err error) {
-	web := &http.Client{Transport: &http.Transport{DialContext: from.Dial, DisableKeepAlives: true}, Timeout: time.Second}
+func ask(from *lab.Host, to netip.Addr) (node string, err error) { return askBy(from.Dial, to) }
+
+func askBy(dial func(ctx context.Context, network, address string) (net.Conn, error), to netip.Addr) (node string, err error) {
+	web := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: time.Second}
 	res, err := web.Get("http://" + netip.AddrPortFrom(to, 80).String())
 	if err != nil {
 		return "", err

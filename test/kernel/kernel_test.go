@@ -44,6 +44,10 @@ var guests = []struct {
 		name: "iptables", proxy: lab.IPTables,
 		more: []string{"TestTrafficReachesAllBackends", "TestLocalTrafficKeepsTheSource", "TestSCTP", "TestBondUplink", "TestLACPUplink", "TestDummyInterface", "TestUnreliableNetwork"},
 	},
+	{
+		name: "kube-router", proxy: lab.KubeRouter,
+		more: []string{"TestKubeRouterAsProxy", "TestTrafficReachesAllBackends", "TestLocalTrafficKeepsTheSource", "TestFailover", "TestHandOver"},
+	},
 	{name: "clock", proxy: lab.IPTables, more: []string{"TestSteppedClock"}},
 	{name: "VRF", proxy: lab.IPTables, more: []string{"TestBGPInVRF"}},
 }
@@ -78,10 +82,16 @@ func runTests(t *testing.T, binary, proxy string, tests ...string) {
 	t.Helper()
 	dir, err := filepath.Abs(e2e)
 	must(t, err)
+	env := append(environment(t), lab.ProxyModeEnv+"="+proxy)
+	if proxy == lab.KubeRouter {
+		bin := t.TempDir()
+		runGo(t, bin, "install", lab.KubeRouterPackage)
+		env = append(env, lab.KubeRouterEnv+"="+filepath.Join(bin, "kube-router"))
+	}
 	must(t, run(t, lab.Guest{
 		Command: []string{binary, "-test.v", "-test.timeout", limit.String(), "-test.run", "^(" + strings.Join(tests, "|") + ")$"},
 		Dir:     dir,
-		Env:     append(environment(t), lab.ProxyModeEnv+"="+proxy),
+		Env:     env,
 		Output:  os.Stdout,
 	}))
 }
@@ -160,12 +170,18 @@ func environment(t *testing.T) []string {
 func buildTests(t *testing.T, dir string) string {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), filepath.Base(dir)+".test")
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-o", out, dir)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if b, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build %s: %v\n%s", dir, err, b)
-	}
+	runGo(t, "", "test", "-c", "-o", out, dir)
 	return out
+}
+
+// runGo runs the go command without cgo; bin is where it installs programs.
+func runGo(t *testing.T, bin string, args ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "go", args...)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOBIN="+bin)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", cmd, err, out)
+	}
 }
 
 func must(t *testing.T, err error) {
