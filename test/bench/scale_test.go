@@ -36,7 +36,8 @@ var clusterSizes = []int{100, 300, 1000}
 // BenchmarkScale runs one speaker in clusters of several sizes, with Services that have addresses
 // and endpoints, and reports its memory and the processor time that it needs for its start, and
 // without work. Then it starts a controller, and reports how long a new Service waits for its
-// address, and the memory at most until then.
+// address, and the memory at most until then. The other Services have no conditions yet, as after a
+// migration, so the controller has to write the status of all.
 //
 // At most 99 other speakers participate in the gossip, in one process. They announce nothing. All of
 // them are relaxed, as this machine could not run them in time otherwise. Of other nodes there are

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -67,13 +68,7 @@ func (c *Controller) Name() string { return "assign" }
 func (c *Controller) Register(mgr ctrl.Manager) error {
 	return ctrl.NewControllerManagedBy(mgr).
 		Named(c.Name()).
-		Watches(&corev1.Service{}, handler.Funcs{
-			CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { c.observe(e.Object, q) },
-			UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) { c.observe(e.ObjectNew, q) },
-			DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) {
-				q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(e.Object)})
-			},
-		}).
+		Watches(&corev1.Service{}, c.onService()).
 		Watches(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(c.servicesIn),
 			builder.WithPredicates(predicate.LabelChangedPredicate{})).
 		WatchesRawSource(c.ledger.Woken(lb.KindService)).
@@ -83,6 +78,17 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
+// onService returns the handler of the watch of Services.
+func (c *Controller) onService() handler.EventHandler {
+	return handler.Funcs{
+		CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { c.observe(e.Object, q) },
+		UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) { c.observe(e.ObjectNew, q) },
+		DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) {
+			q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(e.Object)})
+		},
+	}
+}
+
 // observe records which addresses the Service has in other fields, before it is queued: a
 // Service that is reconciled sooner does not get one of them.
 func (c *Controller) observe(o client.Object, q queue) {
@@ -91,9 +97,17 @@ func (c *Controller) observe(o client.Object, q queue) {
 		return
 	}
 	c.ledger.ObserveService(svc)
-	if c.concerns(svc) {
-		q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(svc)})
+	if !c.concerns(svc) {
+		return
 	}
+	req := reconcile.Request{NamespacedName: client.ObjectKeyFromObject(svc)}
+	// The Services of the first list have a low priority. Those without an address must not wait
+	// for the others: after a migration or an upgrade, the status of each may need a write.
+	if pq, ok := q.(priorityqueue.PriorityQueue[reconcile.Request]); ok && len(svc.Status.LoadBalancer.Ingress) == 0 {
+		pq.AddWithOpts(priorityqueue.AddOpts{Priority: new(0)}, req)
+		return
+	}
+	q.Add(req)
 }
 
 // concerns reports whether the Service is a load balancer, or has an address or condition of

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-logr/logr/funcr"
@@ -14,6 +15,8 @@ import (
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/fairlead-lb/fairlead/api/v1alpha1"
@@ -327,4 +330,22 @@ func TestWatches(t *testing.T) {
 	if len(requests) != 1 || requests[0].Name != "web" {
 		t.Errorf("of a namespace whose labels changed: %v", requests)
 	}
+}
+
+// A controller that starts serves the Services without an address first.
+func TestWaitingServicesComeFirst(t *testing.T) {
+	watch := open(t).onService()
+	synctest.Test(t, func(t *testing.T) {
+		q := priorityqueue.New[reconcile.Request]("")
+		defer q.ShutDown()
+		for _, svc := range []*corev1.Service{
+			controllertest.Service("a", "10.0.0.1"), controllertest.Service("waiting"), controllertest.Service("z", "10.0.0.2"),
+		} {
+			watch.Create(t.Context(), event.CreateEvent{Object: svc, IsInInitialList: true}, q)
+		}
+		synctest.Wait()
+		if first, _ := q.Get(); first.Name != "waiting" {
+			t.Errorf("%s is reconciled first", first.Name)
+		}
+	})
 }
