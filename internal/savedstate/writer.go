@@ -35,9 +35,9 @@ type Writer struct {
 	origin  Origin
 	changed notify.Signal
 
-	mu      sync.Mutex     // guards the fields below
-	pending map[string]any // values that are not in the file yet, by key; nil for removed ones
-	err     error          // of the last write
+	mu      sync.Mutex // guards the fields below
+	pending lines      // that are not in the file yet
+	err     error      // of the last write
 
 	// Run owns these; Restore sets them before.
 	file    *os.File        // the last one that was written or restored; nil before that
@@ -45,21 +45,30 @@ type Writer struct {
 	seed    maphash.Seed
 }
 
+// lines are lines of the file by their keys; "" for one that is removed.
+type lines map[string]string
+
 // NewWriter returns a Writer that does not write until Run. Unless Restore is called before, the
 // first write replaces the file that an earlier process has written.
 func NewWriter(path string, origin Origin) *Writer {
-	return &Writer{path: path, origin: origin, changed: notify.New(), pending: map[string]any{}, seed: maphash.MakeSeed()}
+	return &Writer{path: path, origin: origin, changed: notify.New(), pending: lines{}, seed: maphash.MakeSeed()}
 }
 
 // Path returns the path of the file.
 func (w *Writer) Path() string { return w.path }
 
-// Set has the file contain the value, which must not be modified afterwards; nil removes it. It does
-// not wait for the disk.
+// Set has the file contain the value as JSON; nil removes it, as does a value that has no JSON. It does
+// not wait for the disk, and does not keep the value: at the start those would double the heap.
 func (w *Writer) Set(kind, name string, value any) {
+	key, line := kind+"\t"+name, ""
+	text, err := json.Marshal(value)
+	if value != nil && err == nil {
+		line = key + "\t" + string(text)
+		key = line[:len(key)] // the same memory
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.pending[kind+"\t"+name] = value
+	w.pending[key] = line
 	w.changed.Poke()
 }
 
@@ -92,49 +101,30 @@ func (w *Writer) Run(ctx context.Context) {
 	}
 }
 
-// save writes the pending values, and returns Err.
-func (w *Writer) save() error {
+// save writes the pending lines, and returns Err.
+func (w *Writer) save() (err error) {
 	w.mu.Lock()
-	values := w.pending
-	w.pending = map[string]any{}
+	changes := w.pending
+	w.pending = lines{}
 	w.mu.Unlock()
-	lines, err := w.linesOf(values)
-	if err == nil && len(lines) > 0 {
-		err = w.write(lines)
+	maps.DeleteFunc(changes, func(_, line string) bool { return w.written[maphash.String(w.seed, line)] })
+	if len(changes) > 0 {
+		err = w.write(changes)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err != nil {
-		maps.Copy(values, w.pending) // later ones
-		w.pending = values
+		maps.Copy(changes, w.pending) // later ones
+		w.pending = changes
 		err = fmt.Errorf("write %s: %w", w.path, err)
 	}
 	w.err = err
 	return err
 }
 
-// linesOf returns the lines of the values that the file does not have, by key; nil for removed ones.
-func (w *Writer) linesOf(values map[string]any) (map[string][]byte, error) {
-	lines := map[string][]byte{}
-	for key, value := range values {
-		if value == nil {
-			lines[key] = nil
-			continue
-		}
-		text, err := json.Marshal(value)
-		if err != nil {
-			return nil, err
-		}
-		if line := fmt.Appendf(nil, "%s\t%s", key, text); !w.written[w.hash(line)] {
-			lines[key] = line
-		}
-	}
-	return lines, nil
-}
-
 // write replaces the file by one with these lines, and those of the last file with other keys. If
 // the process ends meanwhile, the last file stays.
-func (w *Writer) write(changes map[string][]byte) (err error) {
+func (w *Writer) write(changes lines) (err error) {
 	if err := os.MkdirAll(filepath.Dir(w.path), 0o700); err != nil {
 		return err
 	}
@@ -155,7 +145,7 @@ func (w *Writer) write(changes map[string][]byte) (err error) {
 }
 
 // merge writes the content of the next file, and returns the hashes of its lines.
-func (w *Writer) merge(next io.Writer, changes map[string][]byte) (map[uint64]bool, error) {
+func (w *Writer) merge(next io.Writer, changes lines) (map[uint64]bool, error) {
 	zip, err := gzip.NewWriterLevel(next, gzip.BestSpeed)
 	if err != nil {
 		return nil, err
@@ -178,10 +168,10 @@ func (w *Writer) merge(next io.Writer, changes map[string][]byte) (map[uint64]bo
 		return nil, err
 	}
 	for _, line := range changes {
-		if line == nil {
+		if line == "" {
 			continue
 		}
-		if err := put(line); err != nil {
+		if err := put([]byte(line)); err != nil {
 			return nil, err
 		}
 	}
