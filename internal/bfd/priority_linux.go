@@ -18,6 +18,7 @@ const (
 // raisePriority raises the priority of the calling thread as far as permitted, and returns a
 // function that reverts it. Threads that it creates have normal priority.
 func raisePriority() (Priority, func()) {
+	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0) // 1 ns, as with real-time priority; the speaker's is 1 ms
 	if setFIFO(0, timersFirst, unix.SCHED_FLAG_RESET_ON_FORK) == nil {
 		return PriorityRealTime, func() {
 			_ = unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}, 0)

@@ -179,6 +179,7 @@ func restart() error {
 
 // Main runs a program until SIGINT or SIGTERM, and exits with status 1 if the program fails.
 func Main(name string, run func(ctx context.Context, args []string, errs io.Writer) error) {
+	relaxTimers()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	err := run(ctx, os.Args[1:], os.Stderr)
 	stop()
