@@ -56,7 +56,7 @@ type shot struct {
 	answers int
 	node    string
 	source  netip.Addr // of the question, as the backend saw it
-	err     error      // why there is no answer, if the client was told
+	err     error      // why an HTTP request failed
 }
 
 // ProbeReport is what a client has seen.
