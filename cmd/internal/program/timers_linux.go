@@ -3,8 +3,6 @@ package program
 import (
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // timerSlack is how late the kernel may end a sleep (PR_SET_TIMERSLACK in prctl(2); by default 50 µs).
@@ -15,5 +13,5 @@ const timerSlack = time.Millisecond
 // 20 µs until it is idle again, which is a quarter of the processor time of a program without work.
 func relaxTimers() {
 	// It fails in programs that use cgo, which then only take more processor time.
-	_, _, _ = syscall.AllThreadsSyscall(unix.SYS_PRCTL, unix.PR_SET_TIMERSLACK, uintptr(timerSlack), 0)
+	_, _, _ = syscall.AllThreadsSyscall(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, uintptr(timerSlack), 0)
 }
